@@ -51,7 +51,6 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   private ObservedState<S> current;
   private ObservedState<S> lastReadFromSnapshot;
   private SnapshotFormat<S> format;
-  private Serialization serialization;
   private CommandCodec codec;
 
   /** A state and the commands that led to it. */
@@ -187,12 +186,6 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     try {
       new TimerChanges(codec, () -> false)
           .apply(effect.timers(), context.index(), RuntimeState.INITIAL);
-      for (var timerCommand : TimerCommands.of(effect)) {
-        TimerCommands.whyCopiesDiffer(timerCommand, serialization)
-            .ifPresent(
-                problem ->
-                    oracles.effectNotSerializable(command, "peers could differ. " + problem));
-      }
       return true;
     } catch (Applier.CannotApplyException e) {
       oracles.effectNotSerializable(command, "a peer would stop applying. " + e.getMessage());
@@ -240,7 +233,6 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   @Override
   public SnapshotFormat<ObservedState<S>> snapshotFormat(Serialization serialization) {
     format = machine.snapshotFormat(serialization);
-    this.serialization = serialization;
     codec = new PekkoCommandCodec(serialization);
     Deserializer.of(serialization).reportChangedValuesTo(oracles.states()::valueChanged);
     oracles.states().requireRestorable(machine.emptyState(), format);

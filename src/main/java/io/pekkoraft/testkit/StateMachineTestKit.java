@@ -9,6 +9,7 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.TimerChange;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
@@ -281,11 +282,11 @@ public final class StateMachineTestKit<State> {
   private void check(Effect<?, State> effect) {
     checkResult(effect.result(), lastCommand);
     effect.published().forEach(this::encodeChecked);
-    for (var command : TimerCommands.of(effect)) {
-      encodeChecked(command);
-      var problem = TimerCommands.whyCopiesDiffer(command, serialization);
-      if (problem.isPresent()) {
-        throw new AssertionError(problem.get());
+    for (var change : effect.timers()) {
+      if (change instanceof TimerChange.Start start) {
+        encodeChecked(start.command());
+      } else if (change instanceof TimerChange.StartAt start) {
+        encodeChecked(start.command());
       }
     }
     effect.newState().ifPresent(state -> states.changed(state, format));

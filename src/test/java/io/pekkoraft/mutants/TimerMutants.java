@@ -29,6 +29,14 @@ final class TimerMutants {
                 "runtime = runtime.withTimers(runtime.timers().without(timer.name()));",
                 "")),
         mutant(
+            "each peer applies its own copy of a timer's command",
+            "own: all peers apply the same command",
+            Story.TIMER_RULES,
+            edit(
+                "internal/core/raft/rules/apply/Applier.java",
+                "TimerEntry.commandOf(entry).orElse(timer.command());",
+                "timer.command();")),
+        mutant(
             "a timer fires although it was cancelled",
             ONCE,
             Story.TIMERS,

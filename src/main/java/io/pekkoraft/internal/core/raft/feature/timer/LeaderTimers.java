@@ -133,12 +133,36 @@ public final class LeaderTimers implements PeerFeature {
    */
   private LogIndex fire(TimerTable timers, Stamp now) {
     for (var timer : timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()))) {
-      var entry = timer.toLogEntry(state.term());
+      var entry = entryFor(timer);
       // The wall clock may have jumped since the last stamp, or may jump back now. The command must
       // still get a timestamp at which its timer was due.
       replicator.append(timer.clock() == Timer.Clock.WALL ? entry.withStamp(now) : entry);
+      if (!commands.admission().hasCapacityInLog()) {
+        break;
+      }
     }
     return state.log().lastIndex();
+  }
+
+  /** An entry that is larger than a client's command might not fit into a message to a follower. */
+  private LogEntry entryFor(Timer timer) {
+    var entry = timer.toLogEntry(state.term());
+    var maxBytes = context.settings().proposals().maxCommandBytes();
+    if (entry.payload().size() <= maxBytes) {
+      return entry;
+    }
+    context
+        .peerEventLog()
+        .log(
+            Level.WARN,
+            "fires the timer \"{}\", which has {} bytes with its command, but"
+                + " pekko-raft.proposals.max-command-size allows {}. Each peer therefore applies"
+                + " its own copy of the command, and the replicas can differ if the handler depends"
+                + " on the order of a Set.of or a HashMap in it. Keep large data in the state.",
+            PrintableText.line(timer.name()),
+            entry.payload().size(),
+            maxBytes);
+    return timer.toLogEntryWithoutCommand(state.term());
   }
 
   private void checkAt(long millis, long now) {

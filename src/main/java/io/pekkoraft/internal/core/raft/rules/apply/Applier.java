@@ -330,7 +330,8 @@ public final class Applier<State> {
     }
     lastChanged = index;
     runtime = runtime.withTimers(runtime.timers().without(timer.name()));
-    return skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), timer.command());
+    var command = TimerEntry.commandOf(entry).orElse(timer.command());
+    return skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), command);
   }
 
   private static Outcome skippedOutcome(LogIndex index) {

@@ -54,7 +54,12 @@ public record Timer(
 
   /** The entry that fires this timer. */
   public LogEntry toLogEntry(Term term) {
-    return new TimerEntry(name, startedAt).toLogEntry(term);
+    return new TimerEntry(name, startedAt).toLogEntry(term, command);
+  }
+
+  /** The entry that fires this timer if its command is too large for an entry. */
+  public LogEntry toLogEntryWithoutCommand(Term term) {
+    return new TimerEntry(name, startedAt).toLogEntryWithoutCommand(term);
   }
 
   /** The size that counts towards the limit of all timers, in bytes. */

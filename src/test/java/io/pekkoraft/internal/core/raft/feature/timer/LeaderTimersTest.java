@@ -10,6 +10,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckTimers;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.role.SnapshotDsl;
@@ -17,10 +18,13 @@ import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.TextCodec;
 import io.pekkoraft.internal.core.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
+import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +46,35 @@ class LeaderTimersTest {
     var reply = leader.receivesProposal("next");
     leader.receives(accepted(P2, leader.lastIndex()));
     assertThat(reply.receiveMessage().getValue()).isEqualTo("later,due,next");
+  }
+
+  @Test
+  @DisplayName("the entry of a timer has the command, unless that exceeds max-command-size")
+  void commandInEntry() {
+    var small = new TextCodec().encode(new Text("ring"));
+    var large = new TextCodec().encode(new Text("x".repeat(1 << 20)));
+    var timers =
+        TimerTable.EMPTY
+            .with(new Timer("small", LogIndex.of(1), 60_000, small))
+            .with(new Timer("large", LogIndex.of(1), 60_001, large));
+    var position = new LogPosition(Term.of(1), LogIndex.of(1));
+    var state = new State("", new SessionTable().encode(), RuntimeState.INITIAL.withTimers(timers));
+    var leader =
+        given()
+            .inTerm(1)
+            .withSnapshot(SnapshotDsl.snapshot(position, ""), state, position)
+            .withSettings("proposals.max-command-size = 1 KiB")
+            .underManualTime()
+            .replicatingLeader();
+
+    leader.advanceTime(Duration.ofMinutes(2));
+    leader.receives(new CheckTimers());
+
+    assertThat(leader.sentTo(P2, AppendEntries.class))
+        .flatMap(request -> request.entries().entries())
+        .filteredOn(entry -> entry.kind() == LogEntry.Kind.TIMER)
+        .extracting(TimerEntry::commandOf)
+        .containsExactly(Optional.of(small), Optional.empty());
   }
 
   @Test

@@ -138,6 +138,28 @@ class TimerApplierTest {
   }
 
   @Test
+  @DisplayName("a peer applies the leader's copy of a timer's command, and not its own")
+  void leadersCopy() {
+    start("a", "[x,y]");
+    var ofLeader = new Timer("a", LogIndex.of(1), 0, new TextCodec().encode(new Text("[y,x]")));
+
+    apply(ofLeader.toLogEntry(TERM));
+
+    assertThat(applier.machineState()).isEqualTo("c[y,x]");
+  }
+
+  @Test
+  @DisplayName("an entry of version 0.3.0 has no command, so the peer applies its own copy")
+  void entryOfRelease030() {
+    start("a", "ring");
+    var payload = Bytes.wrap(new byte[] {0, 0, 0, 0, 0, 0, 0, 1, 0, 'a'});
+
+    apply(new LogEntry(TERM, LogEntry.Kind.TIMER, payload));
+
+    assertThat(applier.machineState()).isEqualTo("cring");
+  }
+
+  @Test
   @DisplayName("an entry does not fire a timer that was cancelled or restarted meanwhile")
   void outdatedEntry() {
     start("a", "ring");
