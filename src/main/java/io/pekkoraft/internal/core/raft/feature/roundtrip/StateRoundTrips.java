@@ -14,6 +14,7 @@ import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
@@ -26,12 +27,16 @@ import org.slf4j.event.Level;
  * and is longer for a large state, so that the checks take about 1% of one processor at most.
  *
  * <p>A state of more than 8 MiB is not checked here, because a copy would take too much time and
- * memory. Its snapshots check it. The event store's groups are not checked either, because their
- * state has no classes of the application.
+ * memory. Its snapshots check it. A group with few commands might take no snapshot for months, so
+ * the peer takes one if a change of such a state has remained unchecked for an hour.
+ *
+ * <p>The event store's groups are not checked, because their state has no classes of the
+ * application.
  */
 public final class StateRoundTrips implements PeerFeature {
   private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(10).toNanos();
   private static final long MAX_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long MAX_UNCHECKED_NANOS = Duration.ofHours(1).toNanos();
 
   /** The minimum pause for each byte of the state: 10 s for a state of 1 MB. */
   private static final long PAUSE_NANOS_PER_BYTE = 10_000;
@@ -41,8 +46,8 @@ public final class StateRoundTrips implements PeerFeature {
   private final PeerSnapshots snapshots;
   private final StateFault fault;
   private final long maxBytes;
+  private final boolean isEnabled;
 
-  private boolean isEnabled;
   private boolean isChecking;
 
   /** Whether a command has been applied since the last check began. */
@@ -53,6 +58,12 @@ public final class StateRoundTrips implements PeerFeature {
 
   /** The size of the last state that passed the check. */
   private long stateBytes;
+
+  /** Null unless the state is too large for a check in memory. */
+  private @Nullable AwaitedSnapshot awaited;
+
+  /** The snapshot that has to check the state after the entry at {@code index}. */
+  private record AwaitedSnapshot(LogIndex index, long deadlineNanos) {}
 
   public StateRoundTrips(
       PeerContext context, Applier<?> applier, PeerSnapshots snapshots, StateFault fault) {
@@ -69,7 +80,7 @@ public final class StateRoundTrips implements PeerFeature {
   public void addHandlers(Handlers handlers) {
     handlers.add(Restorable.class, this::onRestorable);
     handlers.add(NotRestorable.class, this::onNotRestorable);
-    handlers.add(NotChecked.class, result -> isEnabled = false);
+    handlers.add(NotChecked.class, result -> awaitSnapshot());
   }
 
   @Override
@@ -98,12 +109,16 @@ public final class StateRoundTrips implements PeerFeature {
   }
 
   private void checkIfDue() {
+    if (awaited != null) {
+      takeSnapshotIfOverdue(awaited);
+      return;
+    }
     if (!isEnabled || !hasChanged || isChecking || context.nanoTime() - notBeforeNanos < 0) {
       return;
     }
     hasChanged = false;
     if (snapshots.inEffect().filter(meta -> meta.length() > maxBytes).isPresent()) {
-      startPause();
+      awaitSnapshot();
       return;
     }
     try {
@@ -115,6 +130,21 @@ public final class StateRoundTrips implements PeerFeature {
       onNotRestorable(
           new NotRestorable(
               applier.lastApplied(), "SnapshotFormat.freeze threw " + e.getMessage()));
+    }
+  }
+
+  private void awaitSnapshot() {
+    awaited = new AwaitedSnapshot(applier.lastApplied(), context.nanoTime() + MAX_UNCHECKED_NANOS);
+    startPause();
+  }
+
+  private void takeSnapshotIfOverdue(AwaitedSnapshot snapshot) {
+    if (snapshots.includes(snapshot.index())) {
+      awaited = null;
+    } else if (context.nanoTime() - snapshot.deadlineNanos() >= 0) {
+      awaited = null;
+      snapshots.renew();
+      startPause();
     }
   }
 

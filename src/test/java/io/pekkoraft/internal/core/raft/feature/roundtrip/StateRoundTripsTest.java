@@ -14,6 +14,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter.Check;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter.Take;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotChecked;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotRestorable;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Restorable;
@@ -99,6 +100,37 @@ class StateRoundTripsTest {
     follower.advanceTime(Duration.ofMinutes(1));
     appliesCommand();
     assertThat(beginsCheck()).isFalse();
+  }
+
+  @Test
+  @DisplayName("a peer takes a snapshot of a large state that has been unchecked for an hour")
+  void overdueSnapshot() {
+    appliesCommand();
+    assertThat(beginsCheck()).isTrue();
+    follower.receives(new NotChecked());
+
+    follower.advanceTime(Duration.ofMinutes(59));
+    receivesHeartbeat();
+    assertThat(follower.drainSnapshotWrites(Take.class)).isEmpty();
+
+    follower.advanceTime(Duration.ofMinutes(1));
+    receivesHeartbeat();
+    assertThat(follower.drainSnapshotWrites(Take.class)).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("the checks in memory resume when a snapshot shows that the state is small again")
+  void smallAgain() {
+    appliesCommand();
+    assertThat(beginsCheck()).isTrue();
+    follower.receives(new NotChecked());
+    follower.receives(new Taken(snapshot(at(term(1), index(1)), "a")));
+
+    follower.advanceTime(Duration.ofHours(1));
+    receivesHeartbeat();
+    assertThat(follower.drainSnapshotWrites(Take.class)).isEmpty();
+    appliesCommand();
+    assertThat(beginsCheck()).isTrue();
   }
 
   @Test
