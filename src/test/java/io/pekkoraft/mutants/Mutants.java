@@ -40,6 +40,7 @@ final class Mutants {
             HistoryMutants.all(),
             LeadershipMutants.all(),
             SnapshotMutants.all(),
+            ValueMutants.all(),
             StoreMutants.all(),
             CopyMutants.all(),
             ReplicaMutants.all(),

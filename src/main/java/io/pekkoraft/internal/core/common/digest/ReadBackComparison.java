@@ -36,6 +36,10 @@ import org.jspecify.annotations.Nullable;
  * differences. A report names classes and properties, but no values, because it is logged.
  */
 public final class ReadBackComparison {
+  private static final String NESTED_OPTIONAL =
+      " is an Optional of an Optional, whose two empty values are both stored as null, so replace"
+          + " it with a sealed type";
+
   private static final ClassValue<Boolean> HAS_EQUALS =
       new ClassValue<>() {
         @Override
@@ -166,6 +170,11 @@ public final class ReadBackComparison {
     if (shape instanceof Composite composite) {
       if (!(copy instanceof Composite other) || !composite.type().equals(other.type())) {
         return otherType(written, read);
+      }
+      if (written instanceof Optional<?> optional
+          && optional.isEmpty()
+          && read.equals(Optional.of(Optional.empty()))) {
+        return Optional.of(NESTED_OPTIONAL);
       }
       var isVisited = composite.mayFormCycle() && !visited.add(written);
       return isVisited ? Optional.empty() : compareParts(composite, other);

@@ -114,8 +114,22 @@ public final class RoundTrip {
   }
 
   private static RoundTripException failure(Object value, String what, @Nullable Throwable cause) {
-    var message = value.getClass().getName() + " " + what + ". " + adviceFor(value) + GUIDE;
+    var advice = adviceForTypeParameters(value) + adviceFor(value);
+    var message = value.getClass().getName() + " " + what + ". " + advice + GUIDE;
     return new RoundTripException(message, cause);
+  }
+
+  /** Pekko stores only the class of a value, so Jackson reads each type parameter as an Object. */
+  private static String adviceForTypeParameters(Object value) {
+    var name = value.getClass().getSimpleName();
+    var isOfLibrary = value.getClass().getName().matches("(java|scala|org\\.pcollections)\\..*");
+    return !isOfLibrary && value.getClass().getTypeParameters().length > 0
+        ? name
+            + " is generic, and the type arguments of a state, a command or a notification are not"
+            + " stored. Put it into a record that names them, such as \"record Jobs("
+            + name
+            + "<Job> content)\". "
+        : "";
   }
 
   /** The usual corrections in the language in which the class of {@code value} is written. */

@@ -295,11 +295,20 @@ final class PersistentCollections {
     public JsonDeserializer<?> createContextual(
         DeserializationContext context, BeanProperty property) throws JsonMappingException {
       var types = context.getTypeFactory();
-      var mutable =
+      // A type may carry a deserializer that its property names. The factory's cache ignores that
+      // deserializer, so it is removed for the lookup, and added again afterwards.
+      var element = type.getContentType();
+      var plainElement = element.withValueHandler(null);
+      JavaType mutable =
           type.isMapLikeType()
-              ? types.constructMapType(
-                  LinkedHashMap.class, type.getKeyType(), type.getContentType())
-              : types.constructCollectionType(ArrayList.class, type.getContentType());
+              ? types
+                  .constructMapType(
+                      LinkedHashMap.class, type.getKeyType().withValueHandler(null), plainElement)
+                  .withKeyType(type.getKeyType())
+                  .withContentType(element)
+              : types
+                  .constructCollectionType(ArrayList.class, plainElement)
+                  .withContentType(element);
       return new Reader(type, usual, context.findContextualValueDeserializer(mutable, property));
     }
 

@@ -137,9 +137,58 @@ public final class PlainValuesModule extends SimpleModule {
     @Override
     public JavaType refineDeserializationType(
         MapperConfig<?> config, Annotated annotated, JavaType type) {
+      if (hasSealedContent(annotated, type) && hasOwnContentReader(config, annotated)) {
+        // Jackson has already attached the application's deserializer to the type of the content.
+        var reader = type.getContentType().getValueHandler();
+        return type.withContentType(config.constructType(Object.class).withValueHandler(reader));
+      }
       return annotated instanceof AnnotatedParameter && hasOwnFormat(config, annotated, type)
           ? config.constructType(Object.class)
           : type;
+    }
+
+    @Override
+    public @Nullable TypeResolverBuilder<?> findPropertyContentTypeResolver(
+        MapperConfig<?> config, AnnotatedMember property, JavaType type) {
+      return hasOwnContentFormat(config, property, type)
+          ? StdTypeResolverBuilder.noTypeInfoBuilder()
+          : null;
+    }
+
+    /**
+     * The serializer of a collection ignores that {@link #findPropertyContentTypeResolver} has
+     * turned the names off, unless it does not know that the type of its elements is sealed.
+     */
+    @Override
+    public JavaType refineSerializationType(
+        MapperConfig<?> config, Annotated annotated, JavaType type) {
+      return hasOwnContentFormat(config, annotated, type)
+          ? type.withContentType(config.constructType(Object.class))
+          : type;
+    }
+
+    /** Like {@link #hasOwnFormat}, for the elements of a collection, a map or an Optional. */
+    private boolean hasOwnContentFormat(MapperConfig<?> config, Annotated property, JavaType type) {
+      var annotations = config.getAnnotationIntrospector();
+      return hasSealedContent(property, type)
+          && (annotations.findContentSerializer(property) != null
+              || annotations.findSerializationContentConverter((AnnotatedMember) property) != null
+              || hasOwnContentReader(config, property));
+    }
+
+    private boolean hasOwnContentReader(MapperConfig<?> config, Annotated property) {
+      var annotations = config.getAnnotationIntrospector();
+      return annotations.findContentDeserializer(property) != null
+          || annotations.findDeserializationContentConverter((AnnotatedMember) property) != null;
+    }
+
+    /** An array is excluded, because its class depends on the type of its elements. */
+    private boolean hasSealedContent(Annotated property, JavaType type) {
+      return property instanceof AnnotatedMember
+          && !property.hasAnnotation(JsonTypeInfo.class)
+          && !type.isArrayType()
+          && type.getContentType() != null
+          && needsNames(type.getContentType());
     }
 
     /** Whether a property of a sealed type names its own serializer, deserializer or converter. */

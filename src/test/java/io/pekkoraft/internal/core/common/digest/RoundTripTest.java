@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.common.digest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
@@ -210,6 +211,58 @@ class RoundTripTest {
     assertThat(roundTrip(new ExactShifts(days, names))).isPresent();
     names.put(DayOfWeek.FRIDAY, "zoe");
     assertThat(roundTrip(new ExactShifts(EnumSet.allOf(DayOfWeek.class), names))).isPresent();
+  }
+
+  record Wrapped(Set<String> names, Set<DayOfWeek> days, Map<String, String> byName)
+      implements CborSerializable {}
+
+  @Test
+  @DisplayName("an unmodifiable view keeps its order, even if the comparison can't see that order")
+  void unmodifiableViews() {
+    var written =
+        new Wrapped(
+            Collections.unmodifiableSet(OrderedPSet.from(NAMES)),
+            Collections.unmodifiableSet(EnumSet.allOf(DayOfWeek.class)),
+            Collections.unmodifiableMap(OrderedPMap.from(reversed(BY_NAME))));
+
+    var read = serialization.deserialize(serialization.serialize(written).get(), Wrapped.class);
+
+    assertThat(read.get()).hasToString(written.toString());
+  }
+
+  sealed interface Step {}
+
+  record Retry(int attempt) implements Step {}
+
+  record Plan(List<Step> steps) implements CborSerializable {}
+
+  @Test
+  @DisplayName("a state with a sealed type passes the check")
+  void sealedType() {
+    assertThatCode(() -> roundTrip(new Plan(List.of(new Retry(1))))).doesNotThrowAnyException();
+  }
+
+  record Patch(Optional<Optional<String>> note) implements CborSerializable {}
+
+  @Test
+  @DisplayName("the error for an Optional of an Optional says why it can't be stored")
+  void nestedOptional() {
+    assertThatThrownBy(() -> roundTrip(new Patch(Optional.empty())))
+        .hasMessageContainingAll("Patch.note is an Optional of an Optional", "sealed type");
+  }
+
+  record Page<T>(List<T> items) implements CborSerializable {}
+
+  record Pages(Page<Point> content) implements CborSerializable {}
+
+  @Test
+  @DisplayName("the error for a generic state recommends a record around it, which works")
+  void genericState() throws Exception {
+    var page = new Page<>(List.of(new Point(1, 2)));
+
+    assertThatThrownBy(() -> roundTrip(page))
+        .hasMessageContainingAll("Page.items[] changes from Point", "Page is generic");
+    assertThat(roundTrip(new Pages(page))).isPresent();
   }
 
   record OwnHolder(Set<DayOfWeek> days, Set<String> names, Object content) {}

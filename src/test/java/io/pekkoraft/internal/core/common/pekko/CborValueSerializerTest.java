@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.common.pekko;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
@@ -321,6 +322,35 @@ class CborValueSerializerTest {
 
     assertThat(json(invoice)).isEqualTo("{'lines':[5],'phase':'w'}");
     assertThat(copy(invoice)).isEqualTo(invoice);
+  }
+
+  record Crew(
+      @JsonSerialize(contentUsing = WorkerWriter.class)
+          @JsonDeserialize(contentUsing = WorkerReader.class)
+          List<Phase> list,
+      @JsonSerialize(contentUsing = WorkerWriter.class)
+          @JsonDeserialize(contentUsing = WorkerReader.class)
+          PMap<String, Phase> map,
+      @JsonSerialize(contentUsing = WorkerWriter.class)
+          @JsonDeserialize(contentUsing = WorkerReader.class)
+          Optional<Phase> optional,
+      List<Phase> plain)
+      implements CborSerializable {}
+
+  @Test
+  @DisplayName("a property may name its own serializer for elements of a sealed type")
+  void ownSerializersOfElements() throws IOException {
+    Phase phase = new Running("w");
+    var crew =
+        new Crew(
+            List.of(phase), TreePMap.singleton("a", phase), Optional.of(phase), List.of(phase));
+
+    assertThatCode(() -> copy(crew)).doesNotThrowAnyException();
+    assertThat(copy(crew)).isEqualTo(crew);
+    assertThat(json(crew))
+        .isEqualTo(
+            "{'list':['w'],'map':['TreePMap',{'a':'w'}],'optional':'w',"
+                + "'plain':[{'@type':'Running','worker':'w'}]}");
   }
 
   record Renamed(Phase current) implements CborSerializable {}

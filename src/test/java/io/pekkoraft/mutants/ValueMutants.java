@@ -1,0 +1,51 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants that break the serialization of ordinary Java values, or the check that guards it. */
+final class ValueMutants {
+  private static final String SAME = "own: a value is read back as it was written";
+  private static final String FOUND = "own: a state that does not survive serialization is found";
+  private static final String MODULE = "internal/core/common/jackson/PlainValuesModule.java";
+  private static final String COMPARISON = "internal/core/common/digest/ReadBackComparison.java";
+
+  private ValueMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a value of a sealed type is written without the name of its subtype",
+            SAME,
+            Story.SEALED_TYPE,
+            edit(MODULE, "context.appendAnnotationIntrospector(new SealedTypes());", "")),
+        mutant(
+            "a value of the type Set is read back as a HashSet",
+            SAME,
+            Story.ORDER_OF_SETS,
+            edit(MODULE, "context.addAbstractTypeResolver(new OrderedCollections());", "")),
+        mutant(
+            "a value that is read back in another order passes the comparison",
+            FOUND,
+            Story.CHANGED_ORDER,
+            edit(
+                COMPARISON,
+                "compareElements(original, copy, original.isOrdered())",
+                "compareElements(original, copy, false)")),
+        mutant(
+            "a value that is read back as a collection without an order passes the comparison",
+            FOUND,
+            Story.ROUND_TRIP,
+            edit(COMPARISON, ".or(() -> lostOrder(written, original, read, copy))", "")),
+        mutant(
+            "a value in a large state stays unchecked while the group is quiet",
+            FOUND,
+            Story.ROUND_TRIP_SCHEDULE,
+            edit(
+                "internal/core/raft/feature/roundtrip/StateRoundTrips.java",
+                "snapshots.renew();",
+                "")));
+  }
+}
