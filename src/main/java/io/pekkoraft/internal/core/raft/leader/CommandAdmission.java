@@ -24,7 +24,11 @@ import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec.Encoded;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.time.Timer;
+import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,9 +148,23 @@ public final class CommandAdmission {
               + timers.bytes()
               + " bytes; the limit is "
               + TimerChanges.MAX_TOTAL_BYTES
-              + ". The group rejects all commands until enough timers have fired. Keep large data"
-              + " in the state instead of the commands of timers.");
+              + ". The group rejects all commands, including those that would cancel timers, until"
+              + " timers with "
+              + (timers.bytes() - TimerChanges.MAX_TOTAL_BYTES)
+              + " bytes have fired and were not started again. The next timer is due in "
+              + secondsUntilNext(timers)
+              + " s. Queries still work, and a restart does not help. Keep large data in the state"
+              + " instead of the commands of timers.");
     }
+  }
+
+  private long secondsUntilNext(TimerTable timers) {
+    var now = new Stamp(state.clock().nowMillis(), context.wallMillis());
+    return Stream.of(Timer.Clock.values())
+        .flatMap(clock -> timers.first(clock).stream())
+        .mapToLong(timer -> Math.max(0, timer.remainingMillis(now)) / 1000)
+        .min()
+        .orElse(0);
   }
 
   private void requireOpen() {

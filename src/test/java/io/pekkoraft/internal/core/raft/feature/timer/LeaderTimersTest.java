@@ -98,7 +98,13 @@ class LeaderTimersTest {
 
     assertThat(leader.receivesProposal("a").receiveMessage().getError())
         .isInstanceOf(Overloaded.class)
-        .hasMessageContainingAll("pending timers", timers.bytes() + " bytes");
+        .hasMessageContainingAll(
+            "pending timers",
+            timers.bytes() + " bytes",
+            "until timers with "
+                + (timers.bytes() - TimerChanges.MAX_TOTAL_BYTES)
+                + " bytes have fired",
+            "The next timer is due in ");
     assertThat(leader.lastIndex()).isEqualTo(lastIndex);
 
     leader.advanceTime(Duration.ofMinutes(2));
