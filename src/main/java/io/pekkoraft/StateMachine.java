@@ -81,6 +81,18 @@ public abstract class StateMachine<State> {
     return 1;
   }
 
+  /**
+   * Whether other systems use the indexes or terms of this machine's group as fencing tokens. A
+   * plain group that is founded on empty disks normally begins at 1, so it would repeat the tokens
+   * of a former group whose disks were lost. If this method returns true, the group begins at a
+   * term and an index that come from the wall clock, such as 630720000000000. A group on the
+   * cluster always does. The result has no effect on an existing group or in the simulator, and
+   * must be a constant.
+   */
+  public boolean issuesFencingTokens() {
+    return false;
+  }
+
   /** Creates the effects that a command handler returns. */
   protected final Effect.Factory<State> Effect() {
     return new Effect.Factory<>();

@@ -41,6 +41,11 @@ final class LockMachine extends StateMachine<LockTable> {
   }
 
   @Override
+  public boolean issuesFencingTokens() {
+    return true;
+  }
+
+  @Override
   public CommandHandler<LockTable> commandHandler() {
     return newCommandHandlerBuilder()
         .onCommand(Acquire.class, this::onAcquire)

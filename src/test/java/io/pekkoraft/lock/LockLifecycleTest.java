@@ -5,8 +5,10 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CommandHandler;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
+import io.pekkoraft.StateMachine;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.lock.LockException.Reason;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -41,12 +44,16 @@ class LockLifecycleTest {
   }
 
   private RaftGroup spawn() {
+    return spawn(Locks::stateMachine);
+  }
+
+  private RaftGroup spawn(Supplier<StateMachine<?>> machine) {
     var settings = ConfigFactory.parseMap(Map.of("snapshots.dir", directory.toString()));
     return RaftGroup.spawn(
         kit.system(),
         "locks",
         PeerId.setOf("p1"),
-        Locks::stateMachine,
+        machine,
         RaftSettings.create(kit.system(), settings));
   }
 
@@ -114,15 +121,26 @@ class LockLifecycleTest {
   }
 
   @Test
-  @DisplayName("a waiter fails and leaves the queue if its group has lost all data")
+  @DisplayName("a group that is founded again on empty disks grants higher tokens")
   void wipedGroup() throws Exception {
+    var group = spawn();
+    var locks = Locks.start(kit.system(), group).withTimeToLive(TimeToLive.MIN);
+    var former = await(locks.acquire("printer"));
+
+    await(group.delete());
+    Files.delete(directory.resolve("locks@deleted"));
+    var next = await(Locks.start(kit.system(), spawn()).acquire("printer"));
+
+    assertThat(next.token()).isGreaterThan(former.token());
+    await(former.lost());
+  }
+
+  @Test
+  @DisplayName("a waiter fails and leaves the queue if a new group begins at a lower index")
+  void newGroupWithLowerIndexes() throws Exception {
     var group = spawn();
     var holders = Locks.start(kit.system(), group).withTimeToLive(TimeToLive.MAX);
     await(holders.acquire("printer"));
-    // The new group must not catch up with this log while the waiter looks for it.
-    for (var i = 0; i < 100; i++) {
-      await(holders.tryAcquire("printer"));
-    }
     var waiters = Locks.start(kit.system(), group).withTimeToLive(TimeToLive.MIN);
     var waiting = waiters.acquire("printer");
     awaitUntil(() -> await(holders.contenders("printer")).size() == 2);
@@ -130,9 +148,22 @@ class LockLifecycleTest {
 
     await(group.delete());
     Files.delete(directory.resolve("locks@deleted"));
-    var next = Locks.start(kit.system(), spawn());
+    var next = Locks.start(kit.system(), spawn(BeginsAtOne::new));
 
     assertThat(reasonOf(waiting)).isEqualTo(Reason.REVOKED);
     await(next.acquire("printer"));
+  }
+
+  /** The group of this machine has low indexes, like one that was founded with a slow clock. */
+  private static final class BeginsAtOne extends StateMachine<LockTable> {
+    @Override
+    public LockTable emptyState() {
+      return LockTable.EMPTY;
+    }
+
+    @Override
+    public CommandHandler<LockTable> commandHandler() {
+      return new LockMachine().commandHandler();
+    }
   }
 }

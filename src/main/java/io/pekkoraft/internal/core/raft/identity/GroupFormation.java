@@ -249,7 +249,9 @@ public final class GroupFormation {
 
   /**
    * A group that replaces a deleted one must not repeat its terms and indexes. This peer may have a
-   * new node or a new disk, so it also considers the deletions that the other founders report.
+   * new node or a new disk, so it also considers the deletions that the other founders report. If
+   * all disks are new, no founder knows of a former group, and only the wall clock can keep fencing
+   * tokens rising.
    */
   private GroupId newGroupId() {
     var reported =
@@ -258,8 +260,8 @@ public final class GroupFormation {
         Stream.concat(Stream.of(highestNumberOfDeletedGroup()), reported)
             .flatMap(Optional::stream)
             .max(Long::compare);
-    return deleted.isPresent()
-        ? NewStart.idAfter(deleted.get(), setup.environment().wallMillis().getAsLong())
+    return deleted.isPresent() || setup.machine().issuesFencingTokens()
+        ? NewStart.idAfter(deleted.orElse(0L), setup.environment().wallMillis().getAsLong())
         : GroupId.of(setup.environment().random().nextLong() | 1); // Odd, and never NONE.
   }
 
@@ -276,8 +278,8 @@ public final class GroupFormation {
   }
 
   /**
-   * The index at which this founder begins if its group replaces a deleted one. A peer that is
-   * added later begins with an empty log, and gets a snapshot from the leader.
+   * The index at which this founder begins; empty if its group begins at 1. A peer that is added
+   * later begins with an empty log, and gets a snapshot from the leader.
    */
   public Optional<LogIndex> newStart() {
     return joining

@@ -8,9 +8,9 @@ import java.util.Optional;
 
 /**
  * Chooses the term and the index at which a group begins anew: after a restore, after the recovery
- * of a lost quorum, when the placement founds it, and after a plain group was deleted. Terms and
- * indexes serve as fencing tokens, so both must exceed all that a former group of this name has
- * given out.
+ * of a lost quorum, when the placement founds it, after a plain group was deleted, and when a plain
+ * group that issues fencing tokens is founded. Terms and indexes serve as fencing tokens, so both
+ * must exceed all that a former group of this name has given out.
  *
  * <p>Adding a gap to the last known index fails in two cases. A group that was created after the
  * backup has no known index, and a second restore of one backup would repeat the tokens of the
@@ -54,7 +54,7 @@ public final class NewStart {
   }
 
   /**
-   * The id for a plain group that replaces a deleted one. The id is also the group's first index.
+   * The id for a plain group that may replace a former one. The id is also the group's first index.
    *
    * <p>All founders must begin at the same index, or two of them could elect a leader at term 1.
    * That includes a founder that learns of the group much later, from any member. The id is the one
