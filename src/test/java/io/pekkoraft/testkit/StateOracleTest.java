@@ -138,7 +138,7 @@ class StateOracleTest {
     assertThatThrownBy(
             runWithChaos(new NotSerializable(0), state -> new NotSerializable(state.number() + 1)))
         .hasMessageContaining("NotSerializable can't be serialized")
-        .hasMessageContaining("a record that implements CborSerializable");
+        .hasMessageContaining("Let it implement CborSerializable");
   }
 
   /** A state whose deserialization is faulty: it adds 1 to the number. */

@@ -223,7 +223,15 @@ public final class ReadBackComparison {
     return Stream.<Class<?>>of(EnumSet.class, EnumMap.class)
         .filter(type -> type.isInstance(written) && !type.isInstance(read))
         .map(Class::getSimpleName)
-        .map(name -> " changes from " + name + " to " + typeOf(read) + ", so declare it as " + name)
+        .map(
+            name ->
+                " changes from "
+                    + name
+                    + " to "
+                    + typeOf(read)
+                    + ", so declare it as "
+                    + name
+                    + " or copy it into an ordinary collection")
         .findFirst();
   }
 

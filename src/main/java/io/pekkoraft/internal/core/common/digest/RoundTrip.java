@@ -95,8 +95,11 @@ public final class RoundTrip {
           value.getClass().getName()
               + " can't be serialized: "
               + describe(value, cause)
-              + ". Make it a record that implements CborSerializable, or bind a serializer to its"
-              + " class. For a state, you can also override StateMachine.snapshotFormat.",
+              + (value.getClass().isRecord()
+                  ? ". Let it implement CborSerializable"
+                  : ". Make it a record that implements CborSerializable")
+              + ", or bind a serializer to its class."
+              + GUIDE,
           cause);
     }
     return failure(value, "can't be serialized: " + describe(value, cause), cause);
@@ -114,7 +117,7 @@ public final class RoundTrip {
   }
 
   private static RoundTripException failure(Object value, String what, @Nullable Throwable cause) {
-    var advice = adviceForTypeParameters(value) + adviceFor(value);
+    var advice = adviceForTypeParameters(value) + adviceFor(value, cause);
     var message = value.getClass().getName() + " " + what + ". " + advice + GUIDE;
     return new RoundTripException(message, cause);
   }
@@ -133,7 +136,7 @@ public final class RoundTrip {
   }
 
   /** The usual corrections in the language in which the class of {@code value} is written. */
-  private static String adviceFor(Object value) {
+  private static String adviceFor(Object value, @Nullable Throwable cause) {
     var isKotlin =
         Stream.of(value.getClass().getAnnotations())
             .anyMatch(it -> it.annotationType().getName().equals("kotlin.Metadata"));
@@ -147,8 +150,30 @@ public final class RoundTrip {
           + " @JsonTypeInfo and @JsonSubTypes. Use String for the keys of a map, and java.lang.Long"
           + " instead of Long inside an Option or a collection. Keep ordered elements in a Seq.";
     }
-    return "Use records, sealed interfaces, enums and collections, and declare each property with"
-        + " its exact type, or add Jackson's annotations to it.";
+    return Optional.ofNullable(cause)
+        .flatMap(it -> find(InvalidDefinitionException.class, it))
+        .flatMap(RoundTrip::adviceForRejectedType)
+        .orElse(
+            "Use records, sealed interfaces, enums and collections, and declare each property with"
+                + " its exact type, or add Jackson's annotations to it.");
+  }
+
+  private static Optional<String> adviceForRejectedType(InvalidDefinitionException rejection) {
+    if (rejection.getType() == null) {
+      return Optional.empty();
+    }
+    var name = rejection.getType().getRawClass().getSimpleName();
+    if (String.valueOf(rejection.getOriginalMessage()).contains("Key deserializer")) {
+      return Optional.of(
+          "Use a string, a number, an enum, a UUID or a time as the key of a map, or put @JsonValue"
+              + " on the only component of "
+              + name
+              + ".");
+    }
+    var isOfJdk = rejection.getType().getRawClass().getName().startsWith("java.");
+    return rejection.getType().isAbstract() && !isOfJdk
+        ? Optional.of("Make " + name + " a sealed type whose subtypes are records or enums.")
+        : Optional.empty();
   }
 
   /** The reason for a failure, after the path of the property if Jackson knows that. */

@@ -21,6 +21,7 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperProvider;
 import org.apache.pekko.serialization.jackson.JacksonSerializer;
 import org.jspecify.annotations.Nullable;
+import scala.jdk.javaapi.CollectionConverters;
 import scala.util.Try;
 
 /**
@@ -178,8 +179,17 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   private boolean isBound(Class<?> type) {
+    // For a class that is only Serializable, such as an enum or a list, serializerFor would log
+    // that the Java serializer is in use, even if that serializer is disabled.
+    var hasCandidate =
+        CollectionConverters.asJava(extension().bindings()).stream()
+            .filter(binding -> !(binding._2() instanceof DisabledJavaSerializer))
+            .anyMatch(binding -> binding._1().isAssignableFrom(type));
+    if (!hasCandidate) {
+      return false;
+    }
     try {
-      var serializer = SerializationExtension.get(system()).serializerFor(type);
+      var serializer = extension().serializerFor(type);
       return !(serializer instanceof DisabledJavaSerializer);
     } catch (NotSerializableException e) {
       return false;

@@ -93,7 +93,8 @@ class RoundTripTest {
   @DisplayName("the error for an unreadable state names the class and the property, but no key")
   void unreadable() {
     assertThatThrownBy(() -> roundTrip(new Jobs(Map.of("secret", new Job(new Running("w"))))))
-        .hasMessageContainingAll(Jobs.class.getName(), "at Jobs.jobs[].phase", "sealed interfaces")
+        .hasMessageContainingAll(
+            Jobs.class.getName(), "at Jobs.jobs[].phase", "Make Phase a sealed type")
         .hasMessageNotContaining("secret");
   }
 
@@ -101,7 +102,8 @@ class RoundTripTest {
   @DisplayName("the error names the property of a type that Jackson rejects before it reads data")
   void rejectedType() {
     assertThatThrownBy(() -> roundTrip(new Game(new Board(Map.of()))))
-        .hasMessageContaining("at Game.board.pieces");
+        .hasMessageContaining("at Game.board.pieces")
+        .hasMessageContaining("Use a string, a number, an enum, a UUID or a time as the key");
   }
 
   @Test

@@ -41,6 +41,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.event.Logging;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.jackson.JacksonMigration;
@@ -86,6 +88,22 @@ class CborValueSerializerTest {
   @AfterAll
   static void stop() {
     KIT.shutdownTestKit();
+  }
+
+  @Test
+  @DisplayName("a result without a marker causes no warning about Java serialization")
+  void noWarningForUnboundClass() {
+    var serializer = CborValueSerializer.of(serialization);
+    var probe = KIT.createTestProbe(Logging.Warning.class);
+    var events = KIT.system().classicSystem().eventStream();
+    var subscriber = Adapter.toClassic(probe.ref());
+    events.subscribe(subscriber, Logging.Warning.class);
+
+    assertThat(serializer.hasBinding(List.of(1, 2, 3))).isFalse();
+
+    Logging.getLogger(events, "test").warning("the end");
+    assertThat(probe.receiveMessage().message()).isEqualTo("the end");
+    events.unsubscribe(subscriber);
   }
 
   sealed interface Phase {}
