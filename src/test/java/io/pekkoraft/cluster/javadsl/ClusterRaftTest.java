@@ -12,11 +12,17 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
+import io.pekkoraft.Term;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.GroupState;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -25,6 +31,8 @@ import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -146,7 +154,9 @@ class ClusterRaftTest {
   }
 
   @Test
-  @DisplayName("a deleted group forms again on a node that was down during the deletion")
+  @DisplayName(
+      "a deleted group forms again on a node that was down during the deletion, even if that node"
+          + " leads the placement group with its outdated table")
   void nodeMissesDeletion() throws Exception {
     var group = List.of(init("n1"), init("n2"), init("n3")).get(0);
     nodes.initAll();
@@ -165,6 +175,7 @@ class ClusterRaftTest {
     nodes.stop("n2");
     nodes.start("n3");
     var anew = init("n3");
+    announcePlacementLeader("n3");
     for (var node : List.of("n1", "n2")) {
       nodes.start(node);
       init(node);
@@ -172,5 +183,20 @@ class ClusterRaftTest {
 
     awaitHealthyOn("n1", "n1", "n2", "n3");
     assertThat(await(anew.read(new Get()))).isZero();
+  }
+
+  /** Puts a node in the state between its election and its first read of the placement table. */
+  private void announcePlacementLeader(String node) throws Exception {
+    var system = nodes.system(node);
+    var known = ((ClusterPlacement) Node.get(system).placement()).known();
+    var elected =
+        new RoleChanged(
+            PlacementTable.GROUP, PeerId.of(node), Role.LEADER, Term.of(1), Optional.empty());
+    awaitValue(
+        () -> {
+          system.eventStream().tell(new EventStream.Publish<>(elected));
+          return known.directory().map(directory -> directory.self().ledGroups());
+        },
+        led -> led.filter(groups -> groups.contains(PlacementTable.GROUP)).isPresent());
   }
 }

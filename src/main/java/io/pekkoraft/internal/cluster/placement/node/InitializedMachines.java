@@ -42,9 +42,16 @@ public final class InitializedMachines {
     machines.remove(name);
   }
 
-  /** Records the machine groups that exist according to a placement table that is up to date. */
-  void recordExisting(Set<String> groups) {
-    machines.keySet().stream().filter(groups::contains).forEach(withGroup::add);
+  /** The initialized machines that have not been {@linkplain #recordExisting seen with a group}. */
+  Set<String> notSeenWithGroup() {
+    var names = names();
+    names.removeAll(withGroup);
+    return names;
+  }
+
+  /** Records that the group of a machine has existed after the machine was initialized. */
+  void recordExisting(String name) {
+    withGroup.add(name);
   }
 
   /**

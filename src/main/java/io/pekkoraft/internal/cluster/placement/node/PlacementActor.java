@@ -146,6 +146,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /** Whether this node has started with a saved table that its cluster has not confirmed yet. */
   private boolean mayHaveForeignTable;
 
+  /** Whether {@link #checkMachineGroups} waits for an answer. */
+  private boolean isCheckingMachineGroups;
+
   /** The reports of this node and of the nodes that it reaches, as of the last reconciliation. */
   private NodeDirectory nodes;
 
@@ -179,6 +182,13 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   public record TableStored(PlacementTable table, ActorRef<Done> replyTo) implements Message {}
 
   private record Tick() implements Message {}
+
+  /**
+   * @param machines the machines that were initialized before the table was read
+   * @param stored the table of the placement group; empty if it could not be read
+   */
+  private record MachineGroupsChecked(Set<String> machines, Optional<PlacementTable> stored)
+      implements Message {}
 
   private record ReachabilityChanged() implements Message {}
 
@@ -238,6 +248,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         .onMessage(ReachabilityChanged.class, changed -> reconcileSoon())
         .onMessage(GossipReceived.class, this::onGossip)
         .onMessage(TableStored.class, this::onTableStored)
+        .onMessage(MachineGroupsChecked.class, this::onMachineGroupsChecked)
         .onMessage(PeerRoleChanged.class, this::onPeerRoleChanged)
         .onMessage(PeerHasFailed.class, this::onPeerFailed)
         .onMessage(DeletionEnded.class, this::onDeletionEnded)
@@ -317,9 +328,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       checkDataDir(members, configured);
       updateNodes(members);
     }
-    table
-        .filter(current -> isTableUpToDate())
-        .ifPresent(current -> known.machines().recordExisting(current.machines().keySet()));
     gossip.update(nodes.self(), table);
     known.setDirectory(nodes);
     updateContacts(members);
@@ -328,6 +336,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     if (table.isPresent() && !isRefused()) {
       known.setObservation(observer.observe(table.get(), nodes, memberAddresses, nanoTime()));
       applyTable(table.get());
+      checkMachineGroups(table.get());
     }
     return Behaviors.same();
   }
@@ -465,15 +474,39 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Whether the leader of the placement group has no newer table than this node. A node without a
-   * data directory has no saved table that could be outdated, and need not be in contact with that
-   * leader.
+   * Asks the placement group whether the groups of newly initialized machines still exist. Only
+   * then does a later deletion end the initialization. The node's own table can't answer that, and
+   * neither can gossip: even a new leader of the placement group may have an outdated table.
    */
-  private boolean isTableUpToDate() {
-    return setup.ownDataDir().isEmpty()
-        || nodes.sharingTable().stream()
-            .filter(report -> report.ledGroups().contains(PlacementTable.GROUP))
-            .anyMatch(leader -> !leader.table().supersedes(tableSummary()));
+  private void checkMachineGroups(PlacementTable current) {
+    var machines = known.machines().notSeenWithGroup();
+    machines.retainAll(current.machines().keySet());
+    if (!machines.isEmpty() && !isCheckingMachineGroups) {
+      isCheckingMachineGroups = true;
+      getContext()
+          .pipeToSelf(
+              new PlacementGroup(setup.groups()).read(),
+              (stored, failure) ->
+                  new MachineGroupsChecked(machines, failure == null ? stored : Optional.empty()));
+    }
+  }
+
+  /** After a failure, the next reconciliation repeats the check. */
+  private Behavior<Message> onMachineGroupsChecked(MachineGroupsChecked checked) {
+    isCheckingMachineGroups = false;
+    checked.stored().ifPresent(this::adopt);
+    var current = table.orElseThrow();
+    checked.stored().stream()
+        .filter(stored -> stored.id().equals(current.id()) && stored.version() <= current.version())
+        .flatMap(stored -> checked.machines().stream().filter(stored::isMachineGroup))
+        .forEach(
+            name -> {
+              known.machines().recordExisting(name);
+              if (!current.isMachineGroup(name)) {
+                known.machines().onGroupDeleted(name); // The deletion has overtaken the answer.
+              }
+            });
+    return Behaviors.same();
   }
 
   private CompletionStage<?> storeTable(PlacementTable next) {
