@@ -89,6 +89,9 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   /** The groups that have a leadership transfer in progress. */
   private final Set<String> transferring = new HashSet<>();
 
+  /** The transfers that were refused or have failed. They are retried when no other one is left. */
+  private final Set<Transfer> refusedTransfers = new HashSet<>();
+
   /**
    * @param ownTable the table of this node, which becomes the first table of the placement group
    * @param observation returns the current state of the cluster
@@ -245,7 +248,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       awaitTable(placement.store(proposed.get()));
     }
     if (!next.paused() && newMoves.isEmpty()) {
-      leaderPlanner().next(LeaderPlanner.MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);
+      balanceLeaders();
     }
   }
 
@@ -372,6 +375,14 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
         leaders);
   }
 
+  private void balanceLeaders() {
+    var transfers = leaderPlanner().next(LeaderPlanner.MAX_TRANSFERS_PER_ROUND, refusedTransfers);
+    if (transfers.isEmpty()) {
+      refusedTransfers.clear();
+    }
+    transfers.forEach(this::transfer);
+  }
+
   private void transfer(Transfer transfer) {
     if (transferring.add(transfer.group())) {
       var successor = PlacementTable.peerOn(transfer.to());
@@ -398,6 +409,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     if (ended.hasSucceeded()) {
       recentTransfers.put(
           ended.transfer().group(), new RecentTransfer(ended.transfer().to(), nanoTime()));
+    } else {
+      refusedTransfers.add(ended.transfer());
     }
     return this;
   }

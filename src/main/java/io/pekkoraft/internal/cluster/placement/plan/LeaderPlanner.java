@@ -101,18 +101,22 @@ public final class LeaderPlanner {
    * Returns the transfers to make next; empty if none would improve the distribution.
    *
    * @param max the maximum number of transfers, unless the first chain of transfers is longer
+   * @param refused transfers that did not take place, for example because the leader's actor of
+   *     that group fails on the successor's node. Other groups or successors are chosen instead,
+   *     but no chains: if a node refused the last step of each chain, the earlier steps would move
+   *     leaders back and forth
    */
-  public List<Transfer> next(int max) {
+  public List<Transfer> next(int max, Set<Transfer> refused) {
     var ofEventGroups = new TreeMap<>(leaders);
     ofEventGroups.keySet().removeIf(table::isMachineGroup);
-    var transfers = new LeaderPlanner(table, readyDataDirs, ofEventGroups).transfers(max);
+    var transfers = new LeaderPlanner(table, readyDataDirs, ofEventGroups).transfers(max, refused);
     excludedGroups.addAll(ofEventGroups.keySet());
-    return transfers.isEmpty() && !table.machines().isEmpty() ? transfers(max) : transfers;
+    return transfers.isEmpty() && !table.machines().isEmpty() ? transfers(max, refused) : transfers;
   }
 
-  private List<Transfer> transfers(int max) {
+  private List<Transfer> transfers(int max, Set<Transfer> refused) {
     var transfers = new ArrayList<Transfer>();
-    for (var chain = nextChain(); !chain.isEmpty(); chain = nextChain()) {
+    for (var chain = nextChain(refused); !chain.isEmpty(); chain = nextChain(refused)) {
       if (transfers.size() + chain.size() > max && !transfers.isEmpty()) {
         break;
       }
@@ -134,9 +138,9 @@ public final class LeaderPlanner {
    * A chain of transfers after which the first data directory leads one group fewer, and the last
    * directory one group more.
    */
-  private List<Transfer> nextChain() {
+  private List<Transfer> nextChain(Set<Transfer> refused) {
     return dataDirsByLoadDescending()
-        .map(this::chainFrom)
+        .map(from -> chainFrom(from, refused))
         .flatMap(Optional::stream)
         .findFirst()
         .orElse(List.of());
@@ -155,7 +159,7 @@ public final class LeaderPlanner {
    * The shortest chain of transfers to a data directory whose load, with one more leader, is still
    * below the current load of {@code from}.
    */
-  private Optional<List<Transfer>> chainFrom(int from) {
+  private Optional<List<Transfer>> chainFrom(int from, Set<Transfer> refused) {
     var reachedBy = new HashMap<Integer, Transfer>();
     var frontier = Set.of(from);
     while (!frontier.isEmpty()) {
@@ -166,7 +170,8 @@ public final class LeaderPlanner {
       if (to.isPresent()) {
         return Optional.of(chain(from, to.get(), reachedBy));
       }
-      frontier = nextFrontier(from, frontier, reachedBy);
+      var mayExtend = refused.isEmpty() || reachedBy.isEmpty();
+      frontier = mayExtend ? nextFrontier(from, frontier, reachedBy, refused) : Set.of();
     }
     return Optional.empty();
   }
@@ -176,7 +181,7 @@ public final class LeaderPlanner {
    * before.
    */
   private Set<Integer> nextFrontier(
-      int from, Set<Integer> dataDirs, Map<Integer, Transfer> reachedBy) {
+      int from, Set<Integer> dataDirs, Map<Integer, Transfer> reachedBy, Set<Transfer> refused) {
     var next = new TreeSet<Integer>();
     leaders.forEach(
         (group, leader) -> {
@@ -184,7 +189,8 @@ public final class LeaderPlanner {
             for (var other : table.groups().get(group)) {
               if (other != from
                   && leaderCounts.containsKey(other)
-                  && !reachedBy.containsKey(other)) {
+                  && !reachedBy.containsKey(other)
+                  && !refused.contains(new Transfer(group, other))) {
                 reachedBy.put(other, new Transfer(group, other));
                 next.add(other);
               }

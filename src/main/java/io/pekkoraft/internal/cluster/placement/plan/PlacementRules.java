@@ -248,7 +248,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     var eventGroupLeaders = new HashMap<>(leaders);
     eventGroupLeaders.remove(PlacementTable.GROUP);
 
-    return new LeaderPlanner(table, table.dataDirs().keySet(), eventGroupLeaders).next(1).isEmpty();
+    return new LeaderPlanner(table, table.dataDirs().keySet(), eventGroupLeaders)
+        .next(1, Set.of())
+        .isEmpty();
   }
 
   /** The data directories in the order in which new ones get their numbers. */

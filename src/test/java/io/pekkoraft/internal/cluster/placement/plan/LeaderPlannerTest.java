@@ -80,7 +80,7 @@ class LeaderPlannerTest {
       "a data directory that leads all groups transfers leadership until the leaders are evenly"
           + " spread")
   void spreadsLeadersEvenly() {
-    var transfers = plannerWithAllLeadersOnDataDir1(Set.of(1, 2, 3)).next(NO_LIMIT);
+    var transfers = plannerWithAllLeadersOnDataDir1(Set.of(1, 2, 3)).next(NO_LIMIT, Set.of());
 
     assertThat(transfers).as("data directory 1 keeps 3 of the 7 leaders").hasSize(4);
     assertThat(transfers.stream().filter(transfer -> transfer.to() == 2)).hasSize(2);
@@ -89,14 +89,14 @@ class LeaderPlannerTest {
   @Test
   @DisplayName("the planner returns no more leadership transfers than the limit allows")
   void limitsTransfers() {
-    assertThat(plannerWithAllLeadersOnDataDir1(Set.of(1, 2, 3)).next(1)).hasSize(1);
+    assertThat(plannerWithAllLeadersOnDataDir1(Set.of(1, 2, 3)).next(1, Set.of())).hasSize(1);
   }
 
   @Test
   @DisplayName(
       "leadership is not transferred to a data directory that has not been present for long enough")
   void skipsDataDirsThatAreNotReady() {
-    assertThat(plannerWithAllLeadersOnDataDir1(Set.of(1)).next(NO_LIMIT)).isEmpty();
+    assertThat(plannerWithAllLeadersOnDataDir1(Set.of(1)).next(NO_LIMIT, Set.of())).isEmpty();
   }
 
   @Test
@@ -104,7 +104,7 @@ class LeaderPlannerTest {
       "leaders are balanced through a third data directory if two data directories have no group in"
           + " common")
   void balancesThroughThirdDataDir() {
-    assertThat(plannerThatNeedsChain().next(NO_LIMIT))
+    assertThat(plannerThatNeedsChain().next(NO_LIMIT, Set.of()))
         .hasSize(2)
         .contains(new Transfer("a-2", 3))
         .anyMatch(transfer -> transfer.to() == 2);
@@ -115,6 +115,28 @@ class LeaderPlannerTest {
   void chainBesideStuckMove() {
     var planner = plannerThatNeedsChain(new Move("a-3", 2, 3));
 
-    assertThat(planner.next(NO_LIMIT)).hasSize(2).contains(new Transfer("a-2", 3));
+    assertThat(planner.next(NO_LIMIT, Set.of())).hasSize(2).contains(new Transfer("a-2", 3));
+  }
+
+  @Test
+  @DisplayName("if a successor has refused a group, it gets another group")
+  void triesAnotherGroup() {
+    var refused =
+        Set.copyOf(plannerWithAllLeadersOnDataDir1(Set.of(1, 2)).next(NO_LIMIT, Set.of()));
+
+    assertThat(plannerWithAllLeadersOnDataDir1(Set.of(1, 2)).next(NO_LIMIT, refused))
+        .hasSize(3)
+        .doesNotContainAnyElementsOf(refused);
+  }
+
+  @Test
+  @DisplayName("a data directory that refuses every group causes no transfers between the others")
+  void noChainAroundRefusal() {
+    var all = Set.of(1, 2, 3);
+    var table = table(3, Map.of("a-0", all, "a-1", all, "a-2", all));
+    var planner = new LeaderPlanner(table, all, Map.of("a-0", 1, "a-1", 1, "a-2", 2));
+
+    assertThat(planner.next(NO_LIMIT, Set.of(new Transfer("a-0", 3), new Transfer("a-1", 3))))
+        .isEmpty();
   }
 }

@@ -131,7 +131,7 @@ class MachinePlannerTest {
 
     var transfers =
         new LeaderPlanner(SERVING, Set.of(1, 2, 3, 4), Map.of("events-0", shared, "m", shared))
-            .next(4);
+            .next(4, Set.of());
 
     assertThat(transfers).extracting(LeaderPlanner.Transfer::group).containsExactly("m");
   }
