@@ -34,6 +34,9 @@ import java.util.function.Predicate;
  *
  * <p>All later sets depend on that one file. So the job reads the snapshots of the unchanged groups
  * once a day and for {@link #storeNow}, and uploads a group again if its file is damaged or lost.
+ *
+ * <p>Only these runs upload an idle group because it has pending timers. A restored timer waits for
+ * the rest of the delay that its snapshot has, so it fires late by the age of that snapshot.
  */
 final class MachineSnapshotTask implements Job {
   private final ArchivedMachines archived;
@@ -159,7 +162,7 @@ final class MachineSnapshotTask implements Job {
 
   /** Runs on another thread, and changes no field. */
   private StoredSet storeIfChanged(Generation own, StoredSet before, boolean verifies) {
-    var current = snapshots.logEnds();
+    var current = snapshots.logEnds(/* countsElapsedTime= */ verifies);
     var unchanged = new TreeMap<>(before.snapshotFolders());
     unchanged
         .keySet()

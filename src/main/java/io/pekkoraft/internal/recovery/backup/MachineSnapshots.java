@@ -134,8 +134,11 @@ public final class MachineSnapshots {
    */
   public record LogEnd(LogIndex lastChanged, LogIndex lastIndex) {
     /** An entry that the leader has not applied yet may be a command. */
-    static LogEnd of(RaftStatus leader) {
+    static LogEnd of(RaftStatus leader, boolean countsElapsedTime) {
       var last = leader.lastIndex();
+      if (countsElapsedTime && leader.pendingTimers() > 0) {
+        return new LogEnd(last, last);
+      }
       return leader instanceof RaftStatusValue status && status.lastApplied().equals(last)
           ? new LogEnd(status.lastChanged(), last)
           : new LogEnd(last, last);
@@ -147,12 +150,18 @@ public final class MachineSnapshots {
     }
   }
 
-  /** The end of the log of each of the {@link #groups}; empty for one without a leader. Blocks. */
-  public SortedMap<String, Optional<LogEnd>> logEnds() {
+  /**
+   * The end of the log of each of the {@link #groups}; empty for one without a leader. Blocks.
+   *
+   * @param countsElapsedTime whether each entry counts as a change while a timer is pending,
+   *     because it shortens the rest of the timer's delay
+   */
+  public SortedMap<String, Optional<LogEnd>> logEnds(boolean countsElapsedTime) {
     var ends = new TreeMap<String, Optional<LogEnd>>();
     for (var group : groups()) {
       try {
-        ends.put(group, Optional.of(LogEnd.of(ConfirmedLeader.of(system, group))));
+        ends.put(
+            group, Optional.of(LogEnd.of(ConfirmedLeader.of(system, group), countsElapsedTime)));
       } catch (SnapshotException noLeader) {
         ends.put(group, Optional.empty());
       }

@@ -26,7 +26,22 @@ class MachineSnapshotsTest {
             .withLastApplied(LogIndex.of(lastApplied))
             .withLastIndex(LogIndex.of(lastIndex));
 
-    assertThat(MachineSnapshots.LogEnd.of(leader).isCoveredBy(LogIndex.of(10)))
+    assertThat(MachineSnapshots.LogEnd.of(leader, true).isCoveredBy(LogIndex.of(10)))
+        .isEqualTo(isCurrent);
+  }
+
+  @ParameterizedTest(name = "elapsed time counts: {0}")
+  @DisplayName("a pending timer outdates the snapshot of an idle group only if elapsed time counts")
+  @CsvSource({"false, true", "true, false"})
+  void pendingTimer(boolean countsElapsedTime, boolean isCurrent) {
+    var leader =
+        RaftStatusValue.recovering(PeerId.of("p1"), "jobs")
+            .withLastChanged(LogIndex.of(7))
+            .withLastApplied(LogIndex.of(20))
+            .withLastIndex(LogIndex.of(20))
+            .withPendingTimers(1);
+
+    assertThat(MachineSnapshots.LogEnd.of(leader, countsElapsedTime).isCoveredBy(LogIndex.of(10)))
         .isEqualTo(isCurrent);
   }
 }

@@ -161,4 +161,8 @@ public record RaftStatusValue(
   public RaftStatusValue withLastChanged(LogIndex lastChanged) {
     return with(this, "lastChanged", lastChanged);
   }
+
+  public RaftStatusValue withPendingTimers(int pendingTimers) {
+    return with(this, "pendingTimers", pendingTimers);
+  }
 }

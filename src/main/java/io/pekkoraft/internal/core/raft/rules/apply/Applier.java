@@ -18,7 +18,6 @@ import io.pekkoraft.internal.core.common.util.LegacyRules;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
-import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import java.util.List;
 import java.util.Objects;
@@ -160,12 +159,10 @@ public final class Applier<State> {
    * An index after which no applied entry has changed what a restore takes from a snapshot: the
    * state, the timers and the version. Sessions do not count, because a restore discards them.
    *
-   * <p>While a timer with a delay is pending, each entry counts, because it shortens the rest of
-   * that delay. Otherwise a restore on day 29 would let a timer of 30 days wait another 30 days.
+   * <p>The time that passes while a timer is pending does not count either.
    */
   public LogIndex lastChanged() {
-    var isCountingDown = runtime.timers().first(Timer.Clock.ELAPSED).isPresent();
-    return isCountingDown ? lastApplied : lastChanged.max(rulesChangedAt);
+    return lastChanged.max(rulesChangedAt);
   }
 
   public SessionTable sessions() {

@@ -246,7 +246,7 @@ class ApplierTest {
   }
 
   @Test
-  @DisplayName("while a timer with a delay is pending, each entry counts as a change")
+  @DisplayName("the time that passes while a timer is pending does not count as a change")
   void lastChangedWithTimer() {
     var withTimer =
         new Applier<>(
@@ -275,6 +275,6 @@ class ApplierTest {
         (index, entry, outcome) -> {});
 
     assertThat(withTimer.runtime().timers().size()).isEqualTo(1);
-    assertThat(withTimer.lastChanged()).isEqualTo(LogIndex.of(2));
+    assertThat(withTimer.lastChanged()).isEqualTo(LogIndex.of(1));
   }
 }
