@@ -11,7 +11,44 @@ final class SnapshotMutants {
   private SnapshotMutants() {}
 
   static Stream<Mutant> all() {
-    return Stream.of(deleting(), content(), installing(), sending()).flatMap(List::stream);
+    return Stream.of(resources(), deleting(), content(), installing(), sending())
+        .flatMap(List::stream);
+  }
+
+  private static List<Mutant> resources() {
+    return List.of(
+        mutant(
+            "a leader may fill the whole memory budget",
+            "own: one group leaves memory for the others",
+            Story.SHARED_MEMORY,
+            edit(
+                "internal/core/raft/peer/PeerSnapshots.java",
+                "available() / 4 * (failedAtNanos.isPresent() ? 2 : 3)",
+                "available()")),
+        mutant(
+            "a follower may fill the whole memory budget",
+            "own: one group leaves memory for the others",
+            Story.SHARED_MEMORY,
+            edit(
+                "internal/core/raft/peer/PeerSnapshots.java",
+                "available() / 8 * (failedAtNanos.isPresent() || cannotApply() ? 6 : 7)",
+                "available()")),
+        mutant(
+            "a small group has no minimum share of the memory budget",
+            "own: one group leaves memory for the others",
+            Story.SHARED_MEMORY,
+            edit(
+                "internal/core/raft/persistence/MemoryBudget.java",
+                "Math.max(sharePerPeer() / 2, MIN_CHANGE_BYTES)",
+                "0")),
+        mutant(
+            "all voters take their snapshots at the same interval",
+            "own: snapshots are staggered",
+            Story.STAGGERED_SNAPSHOTS,
+            edit(
+                "internal/core/raft/peer/PeerSnapshots.java",
+                "SnapshotPolicy.intervalFactor(state.id(), configuration.voters())",
+                "1")));
   }
 
   private static List<Mutant> deleting() {

@@ -106,6 +106,8 @@ enum Story implements LongFunction<String> {
   STALLED_DISK(20, LeadershipStories::stalledDisk),
   SNAPSHOTS(100, SnapshotStories::snapshots),
   SNAPSHOT_FILES(1, new UnitTests("core.raft.persistence.SnapshotWriterTest")),
+  SHARED_MEMORY(1, new UnitTests("core.raft.peer.SharedMemoryTest")),
+  STAGGERED_SNAPSHOTS(1, new UnitTests("core.raft.peer.StaggeredSnapshotsTest")),
   ROUND_TRIP(1, new UnitTests("core.common.digest.RoundTripTest")),
   ORDER_OF_SETS(1, new UnitTests("core.common.digest.RoundTripTest#unmodifiableViews")),
   SEALED_TYPE(1, new UnitTests("core.common.digest.RoundTripTest#sealedType")),
