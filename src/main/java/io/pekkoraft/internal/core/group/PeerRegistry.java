@@ -530,8 +530,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
 
     @Override
-    public OptionalLong highestNumberOfDeletedGroup() {
-      return deletedGroup.stream().mapToLong(DeletedGroup::highestNumber).findAny();
+    public Optional<Long> highestNumberOfDeletedGroup() {
+      return deletedGroup.map(DeletedGroup::highestNumber);
     }
 
     @Override

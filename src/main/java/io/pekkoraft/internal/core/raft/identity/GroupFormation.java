@@ -257,16 +257,12 @@ public final class GroupFormation {
     var reported =
         discoveryRequests.values().stream().map(DiscoverGroup::highestNumberOfDeletedGroup);
     var deleted =
-        Stream.concat(Stream.of(highestNumberOfDeletedGroup()), reported)
+        Stream.concat(Stream.of(network().highestNumberOfDeletedGroup()), reported)
             .flatMap(Optional::stream)
             .max(Long::compare);
     return deleted.isPresent() || setup.machine().issuesFencingTokens()
         ? NewStart.idAfter(deleted.orElse(0L), setup.environment().wallMillis().getAsLong())
         : GroupId.of(setup.environment().random().nextLong() | 1); // Odd, and never NONE.
-  }
-
-  private Optional<Long> highestNumberOfDeletedGroup() {
-    return network().highestNumberOfDeletedGroup().stream().boxed().findAny();
   }
 
   /** Returns the events that make this peer a member. They must be stored in one write. */
@@ -392,7 +388,7 @@ public final class GroupFormation {
             incarnation,
             discoveredFounders(),
             receiverIncarnation,
-            highestNumberOfDeletedGroup());
+            network().highestNumberOfDeletedGroup());
     network().send(to, new Envelope(GroupId.NONE, discoverGroup));
   }
 

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.core.raft.protocol;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.protocol.RaftMessage;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -35,8 +35,8 @@ public interface PeerNetwork {
    * The highest term or index that this founder's node had of a deleted group of this name; empty
    * if no such group was deleted here.
    */
-  default OptionalLong highestNumberOfDeletedGroup() {
-    return OptionalLong.empty();
+  default Optional<Long> highestNumberOfDeletedGroup() {
+    return Optional.empty();
   }
 
   /** Removes the receiver that {@link #register} has set. */
@@ -84,7 +84,7 @@ public interface PeerNetwork {
       }
 
       @Override
-      public OptionalLong highestNumberOfDeletedGroup() {
+      public Optional<Long> highestNumberOfDeletedGroup() {
         return network.highestNumberOfDeletedGroup();
       }
 
