@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.common.pekko;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -41,6 +42,7 @@ public final class CborValueSerializer extends JacksonSerializer {
   public static final int IDENTIFIER = 47005;
 
   private static final String JACKSON_CBOR = "jackson-cbor";
+  private static final int LARGE_VALUE_BYTES = 1 << 20;
 
   /**
    * The copy of each mapper of {@code jackson-cbor}. The nodes of a simulation share that mapper,
@@ -59,6 +61,9 @@ public final class CborValueSerializer extends JacksonSerializer {
 
   /** Created when it is first needed; see {@link #readerOfOldData}. */
   private volatile @Nullable JacksonSerializer readerOfOldData;
+
+  /** Created when it is first needed; see {@link #fromBinary(byte[], String)}. */
+  private volatile @Nullable JacksonSerializer readerOfLargeValues;
 
   public CborValueSerializer(ExtendedActorSystem system) {
     super(system, JACKSON_CBOR, mapperOf(system));
@@ -97,6 +102,27 @@ public final class CborValueSerializer extends JacksonSerializer {
   @Override
   public int identifier() {
     return IDENTIFIER;
+  }
+
+  /**
+   * Jackson interns the names of fields, which makes small values faster to read. However, the keys
+   * of a map count as names too, and interning a million of them takes a third of the time in which
+   * a snapshot is read. Large values are therefore read without that feature.
+   */
+  @Override
+  @SuppressWarnings("deprecation") // The builder that replaces disable() can't change a mapper.
+  public Object fromBinary(byte[] bytes, String manifest) {
+    if (bytes.length < LARGE_VALUE_BYTES) {
+      return super.fromBinary(bytes, manifest);
+    }
+    var reader = readerOfLargeValues;
+    if (reader == null) {
+      var mapper = objectMapper().copy();
+      mapper.getFactory().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
+      reader = new JacksonSerializer(system(), JACKSON_CBOR, mapper) {};
+      readerOfLargeValues = reader;
+    }
+    return reader.fromBinary(bytes, manifest);
   }
 
   /** Pekko's {@code jackson-cbor}, to which version 0.3.0 bound the marker. */

@@ -13,9 +13,9 @@ import java.util.function.DoubleSupplier;
  * §5.1.3).
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
- *     minEntries}. If the last snapshot is larger than 1 MiB, this number applies to each MiB
+ *     minEntries}. If the last snapshot is larger than 1 MiB, this number applies to each 512 KiB
  * @param maxBytes the number of bytes of applied entries after which a snapshot is taken; at least
- *     1. If the last snapshot is larger than 1 MiB, the entries must also have ten times its size,
+ *     1. If the last snapshot is larger than 1 MiB, the entries must also have 20 times its size,
  *     or fill half of the room for the log
  * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
  *     maxEntries} if that is lower. If the entries have at least 16 MiB, the peer's {@link
@@ -27,7 +27,8 @@ import java.util.function.DoubleSupplier;
  */
 public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepBytes) {
   private static final long SMALL_SNAPSHOT_BYTES = 1 << 20;
-  private static final int LOG_BYTES_PER_SNAPSHOT_BYTE = 10;
+  private static final int LOG_BYTES_PER_SNAPSHOT_BYTE = 20;
+  private static final long SNAPSHOT_BYTES_PER_INTERVAL = 512 << 10;
 
   /** No {@link #intervalFactor} is smaller than this. */
   private static final double MIN_INTERVAL_FACTOR = 0.5;
@@ -97,7 +98,7 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
     double entries = maxEntries;
     double bytes = maxBytes;
     if (sizes.lastSnapshot() > SMALL_SNAPSHOT_BYTES) {
-      entries *= (double) sizes.lastSnapshot() / SMALL_SNAPSHOT_BYTES;
+      entries *= (double) sizes.lastSnapshot() / SNAPSHOT_BYTES_PER_INTERVAL;
       bytes = Math.max(bytes, Math.min(logBytesFor(sizes.lastSnapshot()), sizes.logLimit()) / 2.0);
     }
     return Math.max(applied.count() / entries, applied.bytes() / bytes);

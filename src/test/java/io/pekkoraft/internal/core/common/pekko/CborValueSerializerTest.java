@@ -35,6 +35,7 @@ import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -104,6 +105,25 @@ class CborValueSerializerTest {
     Logging.getLogger(events, "test").warning("the end");
     assertThat(probe.receiveMessage().message()).isEqualTo("the end");
     events.unsubscribe(subscriber);
+  }
+
+  record ManyJobs(Map<String, Phase> phases) implements CborSerializable {}
+
+  @Test
+  @DisplayName("a value of more than 1 MiB is read by the same rules as a small one")
+  void largeValue() {
+    var phases = new LinkedHashMap<String, Phase>();
+    for (var number = 50_000; number > 0; number--) {
+      phases.put("job-" + number, new Running("worker-" + number));
+    }
+    var serializer = CborValueSerializer.of(serialization);
+    var value = new ManyJobs(phases);
+    var bytes = serializer.toBinary(value);
+
+    var copy = (ManyJobs) serializer.fromBinary(bytes, serializer.manifest(value));
+
+    assertThat(bytes.length).isGreaterThan(1 << 20);
+    assertThat(List.copyOf(copy.phases().entrySet())).isEqualTo(List.copyOf(phases.entrySet()));
   }
 
   sealed interface Phase {}

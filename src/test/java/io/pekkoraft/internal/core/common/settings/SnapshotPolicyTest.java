@@ -59,9 +59,9 @@ class SnapshotPolicyTest {
   @DisplayName(
       "thesis §5.1.3 the interval grows with a large snapshot, up to half of the room for the log")
   @CsvSource({
-    "1999999, 199, 1000, false",
-    "2000000, 1,   1000, true",
-    "100000,  200, 1000, true",
+    "3999999, 399, 1000, false",
+    "4000000, 1,   1000, true",
+    "100000,  400, 1000, true",
     "100000,  63,  128,  false",
     "100000,  64,  128,  true",
     "100000,  31,  40,   false",
@@ -81,7 +81,7 @@ class SnapshotPolicyTest {
     var explicit = new PeerSettings.Snapshots("", POLICY, 128 << 20, false);
 
     assertThat(auto.maxLogBytesFor(1 << 20)).isEqualTo(128 << 20);
-    assertThat(auto.maxLogBytesFor(20 << 20)).isEqualTo(400 << 20);
+    assertThat(auto.maxLogBytesFor(20 << 20)).isEqualTo(800 << 20);
     assertThat(explicit.maxLogBytesFor(20 << 20)).isEqualTo(128 << 20);
   }
 
