@@ -68,6 +68,9 @@ public final class CommandContext {
    * this way, because it may replace a group of its name, and so does a plain group after a
    * deletion. The former group may have gone on after the state that was restored. So a grant with
    * a lower index, such as a lock, may have ended there.
+   *
+   * <p>The planned promotion of a standby does not change this index, because the new group has
+   * every command of the former one. A forced promotion counts as a restore.
    */
   public LogIndex restoredAt() {
     return restoredAt;

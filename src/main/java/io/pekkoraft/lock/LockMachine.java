@@ -27,7 +27,9 @@ import org.apache.pekko.Done;
  * the client counts from its own last request, and can't know when the grant took place.
  *
  * <p>A restored state may lack holders that the former group has granted after the backup. So a
- * restore ends all claims, and no lock is granted until the longest time to live has passed.
+ * restore ends all claims, and no lock is granted until the longest time to live has passed. A
+ * planned promotion is no restore in this sense ({@link CommandContext#restoredAt()}): the claims
+ * and their timers continue, and so does a wait that had not ended yet.
  */
 final class LockMachine extends StateMachine<LockTable> {
   /** The most claims that may wait behind the first one. */

@@ -57,6 +57,11 @@ final class StandbyMutants {
             Story.PROMOTION,
             in("Promotion", "stops.promote(end, plan.id())", "true")),
         mutant(
+            "locks skip their wait after a forced promotion",
+            LOSSLESS,
+            Story.PROMOTION,
+            in("Promotion", "isPlanned && losses.isEmpty()", "true")),
+        mutant(
             "two standbys of one archive are promoted",
             LOSSLESS,
             Story.PROMOTION,

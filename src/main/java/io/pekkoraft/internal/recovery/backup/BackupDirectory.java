@@ -316,7 +316,7 @@ public final class BackupDirectory {
   }
 
   /** See {@link SnapshotContent#copyAsRestored}. */
-  void copyAsRestored(String file, LogIndex restoredAt, OutputStream out) {
+  void copyAsRestored(String file, Optional<LogIndex> restoredAt, OutputStream out) {
     Reader<byte[]> copyAll =
         in -> {
           SnapshotContent.copyAsRestored(in, restoredAt, out);

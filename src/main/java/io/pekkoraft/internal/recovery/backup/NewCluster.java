@@ -29,6 +29,8 @@ import java.util.UUID;
  * @param time from which plain groups and machine groups take their first terms and indexes
  * @param directories in the order of their numbers in the placement table
  * @param groups by their names, including the placement group
+ * @param hasFinalSnapshots whether the machine groups begin with every command of the former
+ *     cluster
  */
 public record NewCluster(
     String id,
@@ -36,8 +38,13 @@ public record NewCluster(
     int format,
     Shape shape,
     List<Directory> directories,
-    SortedMap<String, Group> groups) {
+    SortedMap<String, Group> groups,
+    boolean hasFinalSnapshots) {
+
   private static final int DEFAULT_CAPACITY = 100;
+
+  /** The first format whose standby nodes all know {@link #hasFinalSnapshots}. */
+  private static final int FORMAT_WITH_FINAL_SNAPSHOTS = 9;
 
   /**
    * The choices of the operator, completed by the {@link RestorePlan}.
@@ -153,7 +160,25 @@ public record NewCluster(
                 groups.put(name, Group.draw(Kind.PLAIN, plainPeers(ids, all, founders)));
               }
             });
-    return new NewCluster(UUID.randomUUID().toString(), time, format, shape, numbered, groups);
+    return new NewCluster(
+        UUID.randomUUID().toString(), time, format, shape, numbered, groups, false);
+  }
+
+  /**
+   * Returns this cluster as the result of a planned promotion that has lost nothing. Its locks then
+   * need not wait for unknown holders.
+   *
+   * <p>An archive of release 0.3.0 is excluded. Some nodes of its standby may still run that
+   * release and ignore the flag, and the replicas of a group would begin with different states.
+   */
+  public NewCluster withFinalSnapshots() {
+    var isKnownToAllNodes = format >= FORMAT_WITH_FINAL_SNAPSHOTS;
+    return new NewCluster(id, time, format, shape, directories, groups, isKnownToAllNodes);
+  }
+
+  /** A plain group never has a final snapshot, because closing a cluster does not stop it. */
+  boolean hasFinalSnapshotOf(Group group) {
+    return hasFinalSnapshots && group.kind() == Kind.MACHINE;
   }
 
   private static PlacementTable tableOf(

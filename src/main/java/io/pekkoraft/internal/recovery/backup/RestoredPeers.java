@@ -56,7 +56,10 @@ public final class RestoredPeers {
             case PLACEMENT -> node.addFounder(founded, peer, FIRST_ENTRY, tableOf(cluster, node));
             case EVENTS -> node.addFounder(founded, peer, FIRST_ENTRY, fenceOf(founded, node));
             case MACHINE, PLAIN ->
-                snapshots.get(name).addFounder(node, founded, peer, cluster.time());
+                snapshots
+                    .get(name)
+                    .addFounder(
+                        node, founded, peer, cluster.time(), cluster.hasFinalSnapshotOf(group));
           }
         }
       }

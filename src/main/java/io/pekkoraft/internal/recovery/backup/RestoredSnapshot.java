@@ -1,11 +1,13 @@
 package io.pekkoraft.internal.recovery.backup;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.group.NewGroup;
 import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * The snapshot with which a restored plain group or machine group begins. It has the saved state,
@@ -31,11 +33,18 @@ public record RestoredSnapshot(BackupDirectory backup, String file, long highest
 
   /**
    * @param now must be equal for all founders of the group
+   * @param isFinal whether the snapshot has every command of the former group. The state machine
+   *     then sees no restore, because none of its grants is in doubt. The indexes still jump ahead
    */
-  void addFounder(OfflineNode node, NewGroup founded, PeerId peer, Instant now) throws IOException {
+  void addFounder(OfflineNode node, NewGroup founded, PeerId peer, Instant now, boolean isFinal)
+      throws IOException {
     var saved = Instant.parse(backup.manifest().time()).minus(SavedSnapshots.CLOCK_TOLERANCE);
     var start = NewStart.afterBackup(highestSaved, saved.toEpochMilli(), now.toEpochMilli());
+    var restoredAt = isFinal ? Optional.<LogIndex>empty() : Optional.of(start);
     node.addFounder(
-        founded, peer, NewStart.positionAt(start), out -> backup.copyAsRestored(file, start, out));
+        founded,
+        peer,
+        NewStart.positionAt(start),
+        out -> backup.copyAsRestored(file, restoredAt, out));
   }
 }

@@ -90,7 +90,7 @@ public final class Promotion {
     }
     var choice = chooseWhileFrozen(offer, isForced);
     var highest = offer.state().map(it -> tail.end().offset()).orElse(0L);
-    return decide(choice, highest, lossesOf(offer, choice), isShutOut);
+    return decide(choice, highest, lossesOf(offer, choice), isShutOut, !isForced);
   }
 
   /** Throws, before anything is changed, if the promotion should or would not succeed. */
@@ -266,12 +266,16 @@ public final class Promotion {
       var state = plan.end().orElseThrow();
       state.snapshots().requireClock(now(), state.cut().time());
       tail.refresh();
-      decide(new Choice(state, reports, true), tail.end().offset(), List.of(), false);
+      decide(new Choice(state, reports, true), tail.end().offset(), List.of(), false, false);
     }
   }
 
   private Coordination.Decision decide(
-      Choice choice, long archivedOffset, List<String> losses, boolean isShutOut) {
+      Choice choice,
+      long archivedOffset,
+      List<String> losses,
+      boolean isShutOut,
+      boolean isPlanned) {
     var ids = new HashMap<String, String>();
     choice.founders().forEach(it -> ids.put(it.node().name(), it.directory()));
     var all =
@@ -286,6 +290,9 @@ public final class Promotion {
     var cluster =
         NewCluster.draw(
             plan.shape(), state.cut().format(), now(), all, founders, state.snapshots());
+    if (isPlanned && losses.isEmpty()) {
+      cluster = cluster.withFinalSnapshots();
+    }
     var highest =
         coordination.reports(plan).stream()
             .mapToLong(StandbyReport::offsetBound)

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
+import io.pekkoraft.internal.recovery.backup.NewCluster;
+import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.internal.store.replica.StoreException;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
@@ -41,6 +43,7 @@ class PromotionTest extends StandbyFixture {
     var decision = promote(/* isForced= */ false);
 
     assertThat(decision.losses()).isEmpty();
+    assertThat(decision.cluster().hasFinalSnapshots()).isTrue();
     assertThat(stops().promotion()).isPresent();
     for (var node : nodes) {
       node.assertHas(content);
@@ -145,6 +148,20 @@ class PromotionTest extends StandbyFixture {
     nodes.get(2).start();
     work();
     nodes.get(2).assertJoinsWithoutData();
+  }
+
+  @Test
+  @DisplayName("after a forced promotion, or from an archive of 0.3.0, machines see a restore")
+  void noFinalSnapshots() {
+    start(1);
+    stopCluster();
+
+    var forced = promote(/* isForced= */ true).cluster();
+
+    assertThat(forced.hasFinalSnapshots()).isFalse();
+    var all = forced.directories();
+    var of030 = NewCluster.draw(forced.shape(), 8, forced.time(), all, all, SavedSnapshots.NONE);
+    assertThat(of030.withFinalSnapshots().hasFinalSnapshots()).isFalse();
   }
 
   private String storeMachines() {

@@ -31,6 +31,7 @@ import io.pekkoraft.internal.store.rocksdb.LocalFiles;
 import io.pekkoraft.internal.store.rocksdb.StoreFiles;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
+import io.pekkoraft.lock.Locks;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -115,6 +116,16 @@ class StandbyOverNodesTest {
     return groups.get(0);
   }
 
+  private static Locks initLocks(ClusterNodes nodes) {
+    var groups = NODES.stream().map(node -> initLocks(nodes.system(node))).toList();
+    return Locks.start(nodes.system("n1"), groups.get(0)).withTimeToLive(Duration.ofMinutes(2));
+  }
+
+  private static RaftGroup initLocks(ActorSystem<?> system) {
+    var patient = RaftSettings.create(system, ConfigFactory.parseString("client.timeout = 1m"));
+    return ClusterRaft.get(system).init("locks", Locks::stateMachine, patient);
+  }
+
   private static RaftGroup initTickets(ActorSystem<?> system) {
     var patient = RaftSettings.create(system, ConfigFactory.parseString("client.timeout = 1m"));
     return ClusterRaft.get(system).init("tickets", Tickets::new, patient);
@@ -140,6 +151,7 @@ class StandbyOverNodesTest {
             .map(node -> commands.submit(() -> Shell.run(followWithTwoGroups(node))))
             .toList();
     Tickets.Ticket last;
+    long formerToken;
     List<Offset> offsets;
     try (var former = new ClusterNodes(directory.resolve("former"), archiving())) {
       var tickets = start(former);
@@ -154,6 +166,7 @@ class StandbyOverNodesTest {
       var resumed = startProcess(followWithTwoGroups("n1"));
       former.depositInEachAccount("n2", 2);
       last = await(tickets.propose(new Tickets.Draw()));
+      formerToken = await(initLocks(former).acquire("held")).token();
       offsets = offsetsAfter(Offset.noOffset(), system);
       assertThat(Shell.run("backup", "promote", archive()).exits(1).err())
           .contains("no final segment");
@@ -174,7 +187,13 @@ class StandbyOverNodesTest {
         new ClusterNodes(directory.resolve("standby"), "pekko-raft.event-store.groups = 2")) {
       var ticket = await(start(nodes).propose(new Tickets.Draw()));
       assertThat(ticket.count()).isEqualTo(last.count() + 1);
-      ticket.assertSupersedes(last);
+      assertThat(ticket.term()).isGreaterThan(last.term());
+      assertThat(ticket.index()).isGreaterThan(last.index());
+      assertThat(ticket.restoredAt()).isEqualTo(last.restoredAt());
+      var locks = initLocks(nodes);
+      assertThat(await(locks.tryAcquire("free")))
+          .hasValueSatisfying(it -> assertThat(it.token()).isGreaterThan(formerToken));
+      assertThat(await(locks.tryAcquire("held"))).isEmpty();
       assertThat(offsetsAfter(Offset.noOffset(), nodes.system("n2"))).isEqualTo(offsets);
       nodes.depositInEachAccount("n3", 3);
       assertThat(offsetsAfter(offsets.get(offsets.size() - 1), nodes.system("n1")))
@@ -186,6 +205,7 @@ class StandbyOverNodesTest {
       DataDirectory.deleteTree(directory.resolve("standby/n3"));
       assertThat(Shell.run(followWithTwoGroups("n3")).exits(0).out()).contains("has no data");
       initTickets(nodes.start("n3"));
+      initLocks(nodes.system("n3"));
       nodes.initAll();
       var group = Node.get(nodes.system("n1")).store().groups().get(1);
       awaitValue(

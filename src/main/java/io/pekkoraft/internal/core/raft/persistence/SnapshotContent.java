@@ -15,6 +15,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Optional;
 
 /**
  * Writes and reads the content of a snapshot: a header with what the group keeps for the state
@@ -47,15 +48,17 @@ public final class SnapshotContent {
    * Copies a content for the first snapshot of a restored group. The copy has the same state,
    * timers and version, but no sessions. It needs no class of the application.
    *
-   * @param restoredAt the index at which the new group begins
+   * @param restoredAt the index at which the new group begins. If empty, the content has every
+   *     command of the former group, and the copy keeps that group's {@code restoredAt}
    */
-  public static void copyAsRestored(InputStream in, LogIndex restoredAt, OutputStream out)
+  public static void copyAsRestored(InputStream in, Optional<LogIndex> restoredAt, OutputStream out)
       throws IOException {
     var data = new DataInputStream(in);
     var isOf030 = readVersion(data) == VERSION_OF_0_3_0;
     readSessions(data);
     var runtime = RuntimeStateFormat.read(data, isOf030);
-    writeHeader(new SessionTable().encode(), runtime.withRestoredAt(restoredAt), out);
+    var restored = restoredAt.map(runtime::withRestoredAt).orElse(runtime);
+    writeHeader(new SessionTable().encode(), restored, out);
     in.transferTo(out);
     out.flush();
   }

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
+import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -120,7 +121,8 @@ class SnapshotContentTest {
   @DisplayName("the copy for a restored group keeps state, timers and version, but no session")
   void restoredCopy() throws IOException {
     var copy = new ByteArrayOutputStream();
-    SnapshotContent.copyAsRestored(new ByteArrayInputStream(validContent()), LogIndex.of(99), copy);
+    SnapshotContent.copyAsRestored(
+        new ByteArrayInputStream(validContent()), Optional.of(LogIndex.of(99)), copy);
 
     var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(copy.toByteArray()));
     assertThat(state.machineState()).isEqualTo("the state");
@@ -128,5 +130,21 @@ class SnapshotContentTest {
     assertThat(state.runtime().version()).isEqualTo(2);
     assertThat(state.runtime().restoredAt()).isEqualTo(LogIndex.of(99));
     assertThat(SessionTable.decode(state.sessions()).size()).isZero();
+  }
+
+  @Test
+  @DisplayName("the copy of a final snapshot keeps the index of an earlier restore, and the timers")
+  void copyOfFinalSnapshot() throws IOException {
+    var restored = new ByteArrayOutputStream();
+    SnapshotContent.copyAsRestored(
+        new ByteArrayInputStream(validContent()), Optional.of(LogIndex.of(99)), restored);
+    var copy = new ByteArrayOutputStream();
+
+    SnapshotContent.copyAsRestored(
+        new ByteArrayInputStream(restored.toByteArray()), Optional.empty(), copy);
+
+    var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(copy.toByteArray()));
+    assertThat(state.runtime().restoredAt()).isEqualTo(LogIndex.of(99));
+    assertThat(state.runtime().timers()).containsExactly(TIMER, AT_INSTANT);
   }
 }
