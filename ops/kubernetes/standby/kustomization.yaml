@@ -2,6 +2,8 @@
 # docs/operations/disaster-recovery.md. Each pod follows the archive of the running cluster on its
 # own volume, and starts the application when the standby is promoted. Requires the secret
 # shop-standby, and the command line as /tool/pekko-raft.jar in the image.
+# For a planned failover, run `pekko-raft ctl close` on the running cluster before the promotion.
+# Stopping its pods does not close it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../application.yaml]

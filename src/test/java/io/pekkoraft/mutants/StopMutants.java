@@ -43,22 +43,38 @@ final class StopMutants {
             "half of a group's nodes suffice for a final segment",
             FINAL,
             Story.STOP_ATTEMPT,
-            in("StopAttempt", "<= group.getValue().size()", "< group.getValue().size()")),
+            in("ClosingNodes", "<= group.getValue().size()", "< group.getValue().size()")),
         mutant(
             "a node forgets at its restart that it is closed",
             FINAL,
             Story.CLOSURE,
-            in("Closure", "storage.accept(next);", "")),
+            in("DurableWriteGate", "storage.accept(mark);", "")),
         mutant(
-            "a node voids its final segment at another location",
+            "a node follows a stop of another location",
             FINAL,
             Story.CLOSURE,
-            in("Closure", "if (!archived.has(stop))", "if (false)")),
+            in("DurableWriteGate", "if (!archived.has(stop))", "if (false)")),
         mutant(
             "a node that resumes does not look for a promotion again",
             ONE,
             Story.CLOSURE,
-            in("Closure", "&& archived.promotion().isEmpty()", "")),
+            in("ArchivedStops", "stop.number()) && promotion().isEmpty()", "stop.number())")),
+        mutant(
+            "the end of a promotion also ends the stop",
+            FINAL,
+            Story.CLOSURE,
+            in(
+                "DurableWriteGate",
+                "PROMOTION_REVOKED, State.CLOSED)",
+                "PROMOTION_REVOKED, State.OPEN)")),
+        mutant(
+            "a failed write of the mark is not repeated",
+            ONE,
+            Story.CLOSURE,
+            in(
+                "DurableWriteGate",
+                "storage.accept(mark);",
+                "isUnsaved = false; storage.accept(mark);")),
         mutant(
             "a promotion does not look for a resumed cluster again",
             ONE,

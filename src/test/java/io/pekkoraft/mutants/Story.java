@@ -195,7 +195,7 @@ enum Story implements LongFunction<String> {
   ARCHIVE_REQUESTS(1, new UnitTests("recovery.archive.ArchiverRequestsTest")),
   ARCHIVE_FAILOVER(2, ArchiveStories::failover),
   ARCHIVE_EXPIRY(1, ArchiveStories::expiry),
-  CLOSURE(1, new UnitTests("recovery.archive.ClosureTest")),
+  CLOSURE(1, new UnitTests("recovery.archive.DurableWriteGateTest")),
   STOP_ATTEMPT(1, new UnitTests("recovery.archive.StopAttemptTest")),
   ABSENT_AT_CLOSING(3, StopStories::absentNode),
   CLOSED_MACHINE(1, StopStories::machine),

@@ -315,7 +315,7 @@ class ShopGrowthTest {
 
   @Test
   @Order(7)
-  @DisplayName("after an orderly stop, the promoted standby has the same events, stocks and view")
+  @DisplayName("after `ctl close`, the promoted standby has the same events, stocks and view")
   void promote() throws Exception {
     var events = deliveries.auditEvents(cluster.node(1));
     endStep("audit of all events");
@@ -325,6 +325,7 @@ class ShopGrowthTest {
       endStep("restart of all nodes");
     }
 
+    cluster.poll(() -> cluster.node(1).ctl("close"), it -> it.exitCode() == 0);
     stopAll();
     standby.promote();
     cluster.report("the standby is promoted after %s", Effort.since(atLastStep));

@@ -16,7 +16,7 @@ import io.pekkoraft.internal.ops.erasure.Erasure;
 import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.recovery.archive.ArchiveSettings;
-import io.pekkoraft.internal.recovery.archive.Closure;
+import io.pekkoraft.internal.recovery.archive.DurableWriteGate;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.client.EventRouter;
 import io.pekkoraft.internal.store.client.EventServer;
@@ -56,7 +56,7 @@ public final class EventStore {
   private final EventClient client;
   private final RemovalGuard removalGuard;
   private final CheckpointService checkpoints;
-  private final Closure closure;
+  private final DurableWriteGate durableGate;
 
   /**
    * The settings of the store. They are read, and thereby checked, before any file is opened.
@@ -128,8 +128,8 @@ public final class EventStore {
     this.checkpoints =
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
     replicas.ifPresent(own -> Copies.start(system, own, checkpoints, placement::nodeOf));
-    this.closure = Closure.of(system, settings.archive().isPresent());
-    Health.get(system).require("closure", closure::problems);
+    this.durableGate = DurableWriteGate.of(system, settings.archive().isPresent());
+    Health.get(system).require("write-gate", durableGate::problems);
   }
 
   private void open(NodeStore own) {
@@ -198,7 +198,7 @@ public final class EventStore {
     return checkpoints;
   }
 
-  Closure closure() {
-    return closure;
+  DurableWriteGate durableGate() {
+    return durableGate;
   }
 }

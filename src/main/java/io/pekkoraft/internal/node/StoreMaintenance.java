@@ -52,7 +52,7 @@ public final class StoreMaintenance {
                         eventGroups,
                         client,
                         scratch,
-                        store.closure(),
+                        store.durableGate(),
                         cluster.ready()));
 
     var withFiles = store.replicas().filter(NodeStore::hasFiles);

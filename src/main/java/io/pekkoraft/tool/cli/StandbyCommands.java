@@ -282,7 +282,7 @@ final class StandbyCommands {
       name = "promote",
       description = {
         "Turns a standby into a new cluster, and shuts the former one out.",
-        "It needs the final segment of an orderly stop, which proves that no write is lost."
+        "It needs the final segment of `ctl close`, which proves that no write is lost."
       })
   static final class Promote extends Subcommand {
     private static final Duration PAUSE = Duration.ofMillis(200);

@@ -438,7 +438,7 @@ class StoredFormatsTest {
     }
   }
 
-  /** Runs the node once more, and ends its archive with a final segment. */
+  /** Runs the node once more, and lets its shutdown archive the machine groups. */
   private static void archiveOrderlyStop(Path directory) throws Exception {
     try (var app = new Application(directory, "data", directory.resolve("archive"))) {
       StoredMachines.forWriting(app.system, directory).awaitGroups();

@@ -105,12 +105,12 @@ public final class ArchiveNode {
     private final ObjectStore store;
     private final Supplier<LastSeenSegment> lastSeen;
     private final int segmentBytes;
-    final AtomicReference<Closure.Mark> mark;
+    final AtomicReference<DurableWriteGate.Mark> mark;
 
     Simulated(
         ObjectStore store,
         Supplier<LastSeenSegment> lastSeen,
-        AtomicReference<Closure.Mark> mark,
+        AtomicReference<DurableWriteGate.Mark> mark,
         int segmentBytes) {
       this.mark = mark;
       this.store = store;
@@ -137,7 +137,7 @@ public final class ArchiveNode {
       EventGroups data,
       EventClient client,
       Optional<ScratchSpace> scratch,
-      Closure closure,
+      DurableWriteGate durableGate,
       CompletionStage<?> ready) {
     var simulated = system.settings().setup().get(Simulated.class);
     this.system = system;
@@ -206,7 +206,7 @@ public final class ArchiveNode {
         new OrderlyStop(
             system,
             data,
-            closure,
+            durableGate,
             new ArchivedStops(archive),
             archiver::hasSeenSegment,
             this::archiveAll,

@@ -13,7 +13,6 @@ import java.util.stream.LongStream;
  * The objects through which a cluster and its standby agree on which of them may accept writes.
  *
  * <pre>
- *   standby/announced  a standby follows this archive, or has done so
  *   stops/N            a {@link Stop} has begun
  *   stops/N.final      its {@link FinalSegment}
  *   stops/N.resumed    the cluster accepts writes again, which voids that segment
@@ -21,10 +20,11 @@ import java.util.stream.LongStream;
  *   stops/ID.revoked   that promotion was given up
  * </pre>
  *
- * <p>A stopped cluster may start again just when its standby is promoted, and they must not both
+ * <p>A closed cluster may be opened just when its standby is promoted, and they must not both
  * succeed. Some servers ignore {@code If-None-Match}, so creating one object can't decide that.
  * Instead, each side writes its own object, and then looks for the other's, as in Dekker's
- * algorithm. At least one of them sees the other, and gives up.
+ * algorithm. At least one of them sees the other, and gives up. The two sides are {@link #promote}
+ * and {@link #hasEnded}.
  *
  * <p>The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException}.
  */
@@ -34,14 +34,8 @@ public record ArchivedStops(Archive archive) {
   private static final String RESUMED = ".resumed";
   private static final String REVOKED = ".revoked";
   private static final String PROMOTED = "promoted";
-  private static final String ANNOUNCED = "standby/announced";
 
   // For a standby.
-
-  /** Asks for a final segment whenever all nodes shut down. */
-  public void announceStandby() {
-    mark(ANNOUNCED);
-  }
 
   /** That of the newest stop; empty if it has none, or the cluster has resumed since. */
   public Optional<FinalSegment> finalSegment() {
@@ -88,13 +82,9 @@ public record ArchivedStops(Archive archive) {
 
   // For the cluster.
 
-  boolean hasStandby() {
-    return archive.has(ANNOUNCED);
-  }
-
   /** Empty if another node has begun a stop at the same moment. */
-  Optional<Stop> begin(boolean isHeld, List<PeerId> peers) {
-    var stop = new Stop(newest() + 1, UUID.randomUUID().toString(), isHeld, peers);
+  Optional<Stop> begin(List<PeerId> peers) {
+    var stop = new Stop(newest() + 1, UUID.randomUUID().toString(), peers);
     var isCreated = archive.store().create(FOLDER + stop.number(), RecordJson.write(stop));
     return isCreated ? Optional.of(stop) : Optional.empty();
   }
@@ -125,8 +115,17 @@ public record ArchivedStops(Archive archive) {
     return archive.has(FOLDER + stop + RESUMED);
   }
 
+  /**
+   * Whether the nodes that this stop has closed may accept writes again. If so, {@link #promote}
+   * can never succeed with its final segment: the stop had been resumed before this method found no
+   * promotion, and a later promotion checks for that after it has created its own object.
+   */
+  boolean hasEnded(Stop stop) {
+    return hasResumedSince(stop.number()) && promotion().isEmpty();
+  }
+
   /** A node that was down may have missed a later stop, which an operator has ended. */
-  boolean hasResumedSince(long stop) {
+  private boolean hasResumedSince(long stop) {
     return LongStream.iterate(stop, number -> archive.has(FOLDER + number), number -> number + 1)
         .anyMatch(this::hasResumed);
   }

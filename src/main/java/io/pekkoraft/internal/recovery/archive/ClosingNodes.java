@@ -7,14 +7,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.Address;
 
-/** All that a {@link StopAttempt} needs from the nodes with replicas. No method blocks. */
+/**
+ * All that a {@link StopAttempt} and a {@link ShutdownUpload} need from the nodes with replicas. No
+ * method blocks.
+ */
 interface ClosingNodes {
   /** How far a node has come with its coordinated shutdown. */
   enum Progress {
     RUNNING,
     /** Its application may still write. */
     STOPPING,
-    /** It waits for the final segment. */
+    /** It waits for the last upload. */
     WAITING,
     /** It no longer waits. */
     LEAVING
@@ -58,6 +61,25 @@ interface ClosingNodes {
    */
   CompletableFuture<Optional<Archived>> archiveAll(List<Report> nodes);
 
-  /** Like {@link #survey}, after each node has looked at the archive, and has ended its wait. */
+  /** Like {@link #survey}, after each node has opened or closed as the archive says. */
   CompletableFuture<List<Report>> announceEnd();
+
+  /** Like {@link #survey}, after each node that waits for the last upload has stopped waiting. */
+  CompletableFuture<List<Report>> releaseShutdowns();
+
+  static List<PeerId> peersOf(List<Report> reports) {
+    return reports.stream().flatMap(it -> it.peers().stream()).sorted().toList();
+  }
+
+  /** Names a group of which these nodes have no majority; empty if there is no such group. */
+  default Optional<String> whyNoMajority(List<Report> reports) {
+    var present = peersOf(reports);
+    return peersByGroup().entrySet().stream()
+        .filter(
+            group ->
+                2 * group.getValue().stream().filter(present::contains).count()
+                    <= group.getValue().size())
+        .findFirst()
+        .map(group -> "No majority of the nodes of group " + group.getKey() + " answers.");
+  }
 }

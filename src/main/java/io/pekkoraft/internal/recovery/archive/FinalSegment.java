@@ -11,7 +11,5 @@ import java.util.Optional;
  * @param object the name of the segment's object
  * @param machines the folder of the set with the last snapshot of each machine group; empty if the
  *     cluster has no such group
- * @param isHeld see {@link Stop#isHeld}
  */
-public record FinalSegment(
-    long stop, long segment, String object, Optional<String> machines, boolean isHeld) {}
+public record FinalSegment(long stop, long segment, String object, Optional<String> machines) {}

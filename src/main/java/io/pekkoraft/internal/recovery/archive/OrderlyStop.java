@@ -40,7 +40,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Connects the orderly stop to a running node. It starts a {@link StopAttempt} for {@code ctl
- * close} and in a coordinated shutdown, and has both sides of that attempt's requests. Thread-safe.
+ * close}, and a {@link ShutdownUpload} in a coordinated shutdown. It also sends and serves the
+ * requests of these jobs. Thread-safe.
  */
 public final class OrderlyStop {
   private static final Logger LOG = LoggerFactory.getLogger(OrderlyStop.class);
@@ -65,9 +66,9 @@ public final class OrderlyStop {
   private final ArchivedStops stops;
   private final Supplier<CompletionStage<ArchiveNode.Archived>> archiveAll;
   private final Executor threads;
-  private final Closure closure;
+  private final DurableWriteGate durableGate;
   private final BooleanSupplier hasUsedArchive;
-  private final OffloadedJob closureJob;
+  private final OffloadedJob gateJob;
   private final Nodes nodes;
 
   private volatile ClosingNodes.Progress progress = ClosingNodes.Progress.RUNNING;
@@ -80,14 +81,14 @@ public final class OrderlyStop {
       new AtomicReference<>(CompletableFuture.completedFuture(Done.done()));
 
   /**
-   * @param hasUsedArchive see {@link Closure#check}
+   * @param hasUsedArchive see {@link DurableWriteGate#check}
    * @param archiveAll see {@link ArchiveNode#archiveAll}
    * @param threads may be blocked by the archive's location
    */
   OrderlyStop(
       ActorSystem<?> system,
       EventGroups data,
-      Closure closure,
+      DurableWriteGate durableGate,
       ArchivedStops stops,
       BooleanSupplier hasUsedArchive,
       Supplier<CompletionStage<ArchiveNode.Archived>> archiveAll,
@@ -99,15 +100,15 @@ public final class OrderlyStop {
     this.stops = stops;
     this.archiveAll = archiveAll;
     this.threads = threads;
-    this.closure = closure;
+    this.durableGate = durableGate;
     this.hasUsedArchive = hasUsedArchive;
-    this.closureJob = new OffloadedJob(threads);
+    this.gateJob = new OffloadedJob(threads);
     this.nodes = new Nodes();
-    closureJob.start(system, "raft-closure", this::checkClosure);
+    gateJob.start(system, "raft-write-gate", this::checkGate);
   }
 
-  private Job.Next checkClosure() {
-    return closure.check(stops, hasUsedArchive);
+  private Job.Next checkGate() {
+    return durableGate.check(stops, hasUsedArchive);
   }
 
   // The operator's commands.
@@ -121,7 +122,7 @@ public final class OrderlyStop {
     var current = closing.updateAndGet(last -> last.isDone() ? result : last);
     if (current == result) {
       AUDIT.info("Request to close the cluster for writes.");
-      startAttempt(/* isShutdown= */ false).whenCompleteAsync(Ask.completing(result), threads);
+      startAttempt().whenCompleteAsync(Ask.completing(result), threads);
     }
     return current.minimalCompletionStage();
   }
@@ -158,8 +159,8 @@ public final class OrderlyStop {
     }
   }
 
-  private CompletableFuture<Done> startAttempt(boolean isShutdown) {
-    var attempt = new StopAttempt(nodes, stops, isShutdown, SystemClock.of(system)::nanoTime);
+  private CompletableFuture<Done> startAttempt() {
+    var attempt = new StopAttempt(nodes, stops, SystemClock.of(system)::nanoTime);
     new OffloadedJob(threads).start(system, "raft-stop-" + UUID.randomUUID(), attempt);
     return attempt.result();
   }
@@ -170,8 +171,8 @@ public final class OrderlyStop {
    * @param ready a node that has not started takes no part
    */
   void joinShutdown(CompletableFuture<?> ready) {
-    if (Placement.hasDataDir(system) && closure.isEnabled()) {
-      ShutdownPhases.of(system).finalSegment().ifPresent(phase -> joinShutdown(phase, ready));
+    if (Placement.hasDataDir(system)) {
+      ShutdownPhases.of(system).lastUpload().ifPresent(phase -> joinShutdown(phase, ready));
     }
   }
 
@@ -194,7 +195,7 @@ public final class OrderlyStop {
         });
     shutdown.addTask(
         phase,
-        "pekko-raft-final-segment",
+        "pekko-raft-last-upload",
         () -> {
           hasApplicationStopped.complete(Done.done());
           return released;
@@ -202,16 +203,18 @@ public final class OrderlyStop {
     hasApplicationStopped.whenComplete(
         (done, isLate) -> {
           if (ready.isDone() && !ready.isCompletedExceptionally() && gate.refusal().isEmpty()) {
-            awaitFinalSegment(phase, Duration.ofNanos(shutdown.timeout(phase).toNanos() * 9 / 10));
+            awaitLastUpload(phase, Duration.ofNanos(shutdown.timeout(phase).toNanos() * 9 / 10));
           } else {
             released.complete(Done.done());
           }
         });
   }
 
-  private void awaitFinalSegment(String phase, Duration limit) {
+  private void awaitLastUpload(String phase, Duration limit) {
     progress = ClosingNodes.Progress.WAITING;
-    var result = startAttempt(/* isShutdown= */ true);
+    var upload = new ShutdownUpload(nodes);
+    new OffloadedJob(threads).start(system, "raft-shutdown-upload", upload);
+    var result = upload.result();
     released.runAfterEither(system.getWhenTerminated(), () -> result.complete(Done.done()));
     SystemClock.of(system)
         .orTimeout(result, limit)
@@ -219,8 +222,9 @@ public final class OrderlyStop {
             (done, failure) -> {
               if (Causes.unwrapped(failure) instanceof TimeoutException) {
                 LOG.warn(
-                    "This node stops, although the archive may have no final segment. To give the"
-                        + " nodes more time, raise pekko.coordinated-shutdown.phases.{}.timeout.",
+                    "This node stops, although the archive may lack the last writes, so keep its"
+                        + " data directory. To give the nodes more time, raise"
+                        + " pekko.coordinated-shutdown.phases.{}.timeout.",
                     phase);
               }
               released.complete(Done.done());
@@ -250,6 +254,8 @@ public final class OrderlyStop {
         serve("archive", String.class, ArchiveReply.class, this::onArchive);
     private final TypedService<Empty, Report> ends =
         serve("end", Empty.class, Report.class, it -> onEnd());
+    private final TypedService<Empty, Report> releases =
+        serve("release", Empty.class, Report.class, it -> onRelease());
 
     private volatile Optional<Upload> lastUpload = Optional.empty();
 
@@ -276,7 +282,7 @@ public final class OrderlyStop {
     }
 
     private CompletionStage<Report> onClose(Stop stop) {
-      return CompletableFuture.runAsync(() -> closure.closeFor(stop), closureJob)
+      return CompletableFuture.runAsync(() -> durableGate.closeFor(stop), gateJob)
           .thenApply(closed -> report());
     }
 
@@ -337,14 +343,15 @@ public final class OrderlyStop {
     }
 
     private CompletionStage<Report> onEnd() {
-      return CompletableFuture.runAsync(OrderlyStop.this::checkClosure, closureJob)
-          .thenApply(
-              checked -> {
-                if (progress == Progress.WAITING) {
-                  released.complete(Done.done());
-                }
-                return report();
-              });
+      return CompletableFuture.runAsync(OrderlyStop.this::checkGate, gateJob)
+          .thenApply(checked -> report());
+    }
+
+    private CompletionStage<Report> onRelease() {
+      if (progress == Progress.WAITING) {
+        released.complete(Done.done());
+      }
+      return CompletableFuture.completedStage(report());
     }
 
     // Asking.
@@ -367,6 +374,11 @@ public final class OrderlyStop {
     @Override
     public CompletableFuture<List<Report>> announceEnd() {
       return askAll(ends, TIMEOUT);
+    }
+
+    @Override
+    public CompletableFuture<List<Report>> releaseShutdowns() {
+      return askAll(releases, SURVEY_TIMEOUT);
     }
 
     private CompletableFuture<List<Report>> askAll(

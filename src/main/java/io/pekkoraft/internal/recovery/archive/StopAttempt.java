@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.recovery.archive;
 
-import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.Job;
@@ -23,13 +22,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The last segment of a silent archive proves nothing, because a cluster that is cut off from
  * its archive looks stopped. So the nodes first promise to acknowledge no further write ({@link
- * Closure}), and only a segment that begins after that is declared final. The nodes that answer
- * must have a majority of each group; see {@link io.pekkoraft.internal.core.group.WriteGate} for
- * the others.
- *
- * <p>In a shutdown, each node runs an attempt. It ends at once unless all nodes are stopping.
- * Otherwise it keeps its node running until the first node has done the work. Without a standby,
- * that node only lets the archive catch up, because closed nodes need the archive for their start.
+ * DurableWriteGate}), and only a segment that begins after that is declared final. The nodes that
+ * answer must have a majority of each group; see {@link io.pekkoraft.internal.core.group.WriteGate}
+ * for the others.
  */
 final class StopAttempt implements Job {
   private static final Logger LOG = LoggerFactory.getLogger(StopAttempt.class);
@@ -43,7 +38,6 @@ final class StopAttempt implements Job {
 
   private final ClosingNodes nodes;
   private final ArchivedStops stops;
-  private final boolean isShutdown;
   private final LongSupplier nanoTime;
 
   private final CompletableFuture<Done> result = new CompletableFuture<>();
@@ -75,20 +69,13 @@ final class StopAttempt implements Job {
 
   private record Pending(CompletableFuture<?> reply, Supplier<State> nextState) {}
 
-  /**
-   * @param isShutdown false if an operator closes the cluster
-   */
-  StopAttempt(ClosingNodes nodes, ArchivedStops stops, boolean isShutdown, LongSupplier nanoTime) {
+  StopAttempt(ClosingNodes nodes, ArchivedStops stops, LongSupplier nanoTime) {
     this.nodes = nodes;
     this.stops = stops;
-    this.isShutdown = isShutdown;
     this.nanoTime = nanoTime;
   }
 
-  /**
-   * Completes with the final segment, or when this node has nothing to do in a shutdown. Fails with
-   * a {@link BackupException}. Completing it ends the attempt. Thread-safe.
-   */
+  /** Completes with the final segment, or fails with a {@link BackupException}. Thread-safe. */
   CompletableFuture<Done> result() {
     return result;
   }
@@ -137,54 +124,25 @@ final class StopAttempt implements Job {
 
   private State onSurvey(List<Report> reports) {
     participants = reports.stream().filter(it -> it.progress() != Progress.LEAVING).toList();
-    var minority = whyNoMajority(participants);
-    if (!isShutdown) {
-      return minority.map(this::giveUp).orElse(State.CATCHING_UP);
-    } else if (minority.isPresent() || isAnyNode(Progress.RUNNING)) {
-      return end();
-    }
-    // An application that is stopping may still write, and the other nodes wait for the first one.
-    var isDue = !isAnyNode(Progress.STOPPING) && nodes.isThisNode(participants.get(0));
-    return isDue ? State.CATCHING_UP : state;
-  }
-
-  private boolean isAnyNode(Progress progress) {
-    return participants.stream().anyMatch(it -> it.progress() == progress);
-  }
-
-  private static List<PeerId> peersOf(List<Report> reports) {
-    return reports.stream().flatMap(it -> it.peers().stream()).sorted().toList();
-  }
-
-  private Optional<String> whyNoMajority(List<Report> reports) {
-    var present = peersOf(reports);
-    return nodes.peersByGroup().entrySet().stream()
-        .filter(
-            group ->
-                2 * group.getValue().stream().filter(present::contains).count()
-                    <= group.getValue().size())
-        .findFirst()
-        .map(group -> "No majority of the nodes of group " + group.getKey() + " answers.");
+    return nodes.whyNoMajority(participants).map(this::giveUp).orElse(State.CATCHING_UP);
   }
 
   private State onCaughtUp(Optional<Archived> archived) {
     if (archived.isEmpty()) {
       return waitFor("No node writes the archive.");
-    } else if (isShutdown && !stops.hasStandby()) {
-      return State.ENDING;
     } else if (stops.promotion().isPresent()) {
       return giveUp("A standby has already been promoted.");
     }
-    stop = stops.begin(!isShutdown, peersOf(participants));
+    stop = stops.begin(ClosingNodes.peersOf(participants));
     return stop.isPresent() ? State.CLOSING : giveUp("Another node is closing the cluster.");
   }
 
   /** Replicas may have moved since the survey. From now on, none can move to an open node. */
   private State onClosed(List<Report> closed) {
-    if (!peersOf(closed).equals(peersOf(participants))) {
+    if (!ClosingNodes.peersOf(closed).equals(ClosingNodes.peersOf(participants))) {
       return giveUp("A node has been replaced.");
     }
-    return whyNoMajority(closed).map(this::giveUp).orElse(State.DRAINING);
+    return nodes.whyNoMajority(closed).map(this::giveUp).orElse(State.DRAINING);
   }
 
   private State onDrained(boolean areDrained) {
@@ -197,7 +155,7 @@ final class StopAttempt implements Job {
     }
     var last = archived.get();
     var number = stop.orElseThrow().number();
-    var end = new FinalSegment(number, last.segment(), last.object(), last.machines(), !isShutdown);
+    var end = new FinalSegment(number, last.segment(), last.object(), last.machines());
     stops.declare(end);
     if (!stops.finalSegment().equals(Optional.of(end))) {
       return giveUp("The cluster was opened, or closed anew, at the same time.");

@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
  * Ends a standby: it shuts the former cluster out, and fixes one cut and new ids for all nodes.
  *
  * <p>A cluster that is cut off from its archive looks like one that has stopped, but goes on
- * acknowledging writes. So only the {@link FinalSegment} of an orderly stop proves that nothing is
- * lost, and any other promotion must be forced.
+ * acknowledging writes. So only the {@link FinalSegment} of {@code ctl close} proves that nothing
+ * is lost, and any other promotion must be forced.
  *
  * <p>The cut is normally the end of the archive, which each node then reaches by itself. If the
  * archive is lost, the nodes can't, and may be a segment apart. Then it is the newest state of
@@ -128,8 +128,7 @@ public final class Promotion {
         }
         losses.add(
             "The archive has no final segment, so the former cluster may have acknowledged later"
-                + " writes. For a final segment, run `pekko-raft ctl close` there, or stop all its"
-                + " nodes at once.");
+                + " writes. For a final segment, run `pekko-raft ctl close` there.");
       } catch (BackupException e) {
         losses.add(e.getMessage());
       }
@@ -240,7 +239,7 @@ public final class Promotion {
       if (offer.stop().filter(end -> stops.promote(end, plan.id())).isPresent()) {
         return true;
       } else if (!isForced) {
-        throw refusal("The former cluster has just started again, or another standby has won.");
+        throw refusal("The former cluster has just been opened, or another standby has won.");
       } else if (offer.state().isPresent()) {
         stops.promoteByForce(plan.id());
       }
@@ -248,14 +247,13 @@ public final class Promotion {
     } catch (BackupException e) {
       if (e.reason() == BackupException.Reason.REFUSED) {
         throw e;
-      } else if (isForced || offer.stop().orElseThrow().isHeld()) {
+      } else if (isForced) {
         return false;
       }
       throw refusal(
-          "The former cluster would accept writes if it started again, and can't be shut out: "
+          "The former cluster can't be shut out: "
               + e.getMessage()
-              + " Allow this command to write to the archive, or stop that cluster with `pekko-raft"
-              + " ctl close`, or add --force.");
+              + " Allow this command to write to the archive, or add --force.");
     }
   }
 

@@ -9,7 +9,6 @@ import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveCut;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
-import io.pekkoraft.internal.recovery.archive.ArchivedStops;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
 import io.pekkoraft.internal.recovery.backup.RestorePlan;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
@@ -65,7 +64,6 @@ public final class Standby implements Job {
 
   private Optional<Coordination.Decision> decision = Optional.empty();
   private boolean isFrozen;
-  private boolean hasAnnounced;
 
   /** Whether the last step had nothing to do, so that the next one polls in any case. */
   private boolean isIdle = true;
@@ -328,7 +326,6 @@ public final class Standby implements Job {
     isFrozen = coordination.isFrozen();
     if (!isFrozen && mayReadArchive) {
       refresh();
-      announceOnce();
       var found = plan.end().map(ArchivedState::cut).or(() -> Optional.of(tail.end()));
       // Only a look after the search proves that the promotion will find this segment too.
       isFrozen = !found.equals(goal) && coordination.isFrozen();
@@ -336,23 +333,6 @@ public final class Standby implements Job {
     }
     if (isFrozen || plan.end().isPresent()) {
       decision = coordination.decision();
-    }
-  }
-
-  private void announceOnce() {
-    if (hasAnnounced || plan.end().isPresent()) {
-      return;
-    }
-    hasAnnounced = true;
-    try {
-      new ArchivedStops(archive).announceStandby();
-    } catch (BackupException e) {
-      environment
-          .out()
-          .accept(
-              "This node can't announce the standby in the archive, so a planned failover needs"
-                  + " `pekko-raft ctl close`. "
-                  + e.getMessage());
     }
   }
 

@@ -2,15 +2,18 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.internal.core.group.WriteGate;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Optional;
 
 /** The part of a node that closes it for writes, with a mark that outlasts restarts. */
 final class ClosingNode {
-  private Closure.Mark disk = Closure.Mark.NONE;
+  DurableWriteGate.Mark disk = DurableWriteGate.Mark.NONE;
   private Optional<ArchivedStops> stops;
   WriteGate gate;
-  Closure closure;
+  DurableWriteGate durableGate;
   boolean hasUsedArchive = true;
+  boolean isDiskFull;
 
   ClosingNode(ObjectStore store) {
     restart(store);
@@ -24,7 +27,14 @@ final class ClosingNode {
   void restart(Optional<ObjectStore> store, boolean isEnabled) {
     stops = store.map(it -> new ArchivedStops(new Archive(it)));
     gate = new WriteGate();
-    closure = new Closure(gate, store.isPresent(), isEnabled, disk, mark -> disk = mark);
+    durableGate = new DurableWriteGate(gate, store.isPresent(), isEnabled, disk, this::write);
+  }
+
+  private void write(DurableWriteGate.Mark mark) {
+    if (isDiskFull) {
+      throw new UncheckedIOException(new IOException("No space left on device"));
+    }
+    disk = mark;
   }
 
   boolean isOpen() {
@@ -32,7 +42,7 @@ final class ClosingNode {
   }
 
   boolean isOpenAfterCheck() {
-    stops.ifPresent(archived -> closure.check(archived, () -> hasUsedArchive));
+    stops.ifPresent(archived -> durableGate.check(archived, () -> hasUsedArchive));
     return isOpen();
   }
 }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
@@ -64,7 +65,7 @@ class OrderlyStopTest {
 
   @Test
   @DisplayName(
-      "a start voids the final segment of a shutdown; a promotion after `ctl close` loses nothing")
+      "a shutdown of all nodes closes nothing; a promotion after `ctl close` loses nothing")
   void life() throws Exception {
     var location = directory.resolve("archive").toString();
     stops = new ArchivedStops(Archive.at(location));
@@ -75,12 +76,16 @@ class OrderlyStopTest {
     var backups = RaftStore.get(nodes.system("n1")).backups();
     awaitValue(() -> backups.archive().orElseThrow().newest(), Optional::isPresent);
     var standby = follow(location);
-    awaitValue(stops::hasStandby, Boolean.TRUE::equals);
 
     // All nodes stop, and start again.
     write(1);
     stopAllAtOnce();
-    assertThat(stops.finalSegment().orElseThrow().machines()).isPresent();
+    assertThat(stops.newest()).as("the number of stops").isZero();
+    var restored = NODES.stream().map(it -> directory.resolve("restored").resolve(it).toString());
+    Shell.run(
+            Stream.concat(Stream.of("backup", "restore", location), restored)
+                .toArray(String[]::new))
+        .exits(0);
     start("former");
     write(2);
     Shell.run("backup", "promote", location).exits(1);
@@ -110,6 +115,13 @@ class OrderlyStopTest {
     }
     start("standby"); // The operator has forgotten to change the archive's location.
     write(4);
+
+    // The shutdown at the beginning has archived the event and the command.
+    for (var name : NODES) {
+      nodes.kill(name);
+    }
+    start("restored");
+    write(2);
   }
 
   private CompletableFuture<Shell.Outcome> follow(String location) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class PromotionTest extends StandbyFixture {
 
   @Test
-  @DisplayName("after an orderly stop, all nodes end with all writes, and the same last offsets")
+  @DisplayName("after `ctl close`, all nodes end with all writes, and the same last offsets")
   void orderlyStop() {
     start(3);
     var content = writeSegment();
@@ -66,7 +66,7 @@ class PromotionTest extends StandbyFixture {
     assertRefused(/* isForced= */ false, "no final segment");
     var stop = stopCluster();
     during("createPromotion", () -> stops().resume(stop));
-    assertRefused(/* isForced= */ false, "has just started again");
+    assertRefused(/* isForced= */ false, "has just been opened");
     assertThat(stops().promotion()).isEmpty();
     var content = writeSegment();
     work();
@@ -93,27 +93,7 @@ class PromotionTest extends StandbyFixture {
   }
 
   @Test
-  @DisplayName("a standby announces itself in the archive, and also follows if it may not")
-  void announcement() {
-    store.upload =
-        upload -> {
-          throw store.failure("", new IOException("access denied"));
-        };
-    var node = start(1);
-    assertThat(node.lines).anyMatch(line -> line.contains("ctl close"));
-    assertThat(states()).containsExactly("following");
-    assertThat(stops().hasStandby()).isFalse();
-
-    store.upload = Runnable::run;
-    node.stop();
-    node.start();
-    work();
-
-    assertThat(stops().hasStandby()).isTrue();
-  }
-
-  @Test
-  @DisplayName("a read-only archive suffices only if the former cluster can't resume by itself")
+  @DisplayName("only a forced promotion succeeds with a read-only archive")
   void readOnlyArchive() {
     start(1);
     Consumer<Runnable> denied =
@@ -124,10 +104,7 @@ class PromotionTest extends StandbyFixture {
     store.upload = denied;
     assertRefused(/* isForced= */ false, "can't be shut out");
 
-    store.upload = Runnable::run;
-    stopCluster(/* isHeld= */ true, Optional.empty());
-    store.upload = denied;
-    assertThat(tryToPromote(/* isForced= */ false).isFormerShutOut()).isFalse();
+    assertThat(tryToPromote(/* isForced= */ true).isFormerShutOut()).isFalse();
   }
 
   @Test
@@ -177,7 +154,7 @@ class PromotionTest extends StandbyFixture {
     start(1);
     var older = storeMachines();
     var last = storeMachines();
-    stopCluster(/* isHeld= */ false, Optional.of(last));
+    stopCluster(Optional.of(last));
     store.objects.get(last + "locks.snapshot")[0] ^= 1;
 
     assertRefused(/* isForced= */ false, "lacks the snapshot of [locks]");

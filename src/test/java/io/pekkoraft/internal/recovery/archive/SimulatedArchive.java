@@ -30,7 +30,7 @@ public final class SimulatedArchive {
   /** The record of each data directory, by its id. */
   private final Map<String, LastSeenSegment.Saved> records = new HashMap<>();
 
-  private final Map<String, AtomicReference<Closure.Mark>> marks = new HashMap<>();
+  private final Map<String, AtomicReference<DurableWriteGate.Mark>> marks = new HashMap<>();
 
   private final List<Runnable> lateUploads = new ArrayList<>();
 
@@ -56,7 +56,7 @@ public final class SimulatedArchive {
                 new LastSeenSegment.Identity(List.of(node), "/data"),
                 Optional.ofNullable(records.get(dataDirId)),
                 saved -> records.put(dataDirId, saved)),
-        marks.computeIfAbsent(dataDirId, id -> new AtomicReference<>(Closure.Mark.NONE)),
+        marks.computeIfAbsent(dataDirId, id -> new AtomicReference<>(DurableWriteGate.Mark.NONE)),
         SEGMENT_BYTES);
   }
 

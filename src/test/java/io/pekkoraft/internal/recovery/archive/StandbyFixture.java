@@ -229,15 +229,15 @@ abstract class StandbyFixture extends ArchiveFixture {
   }
 
   /** Declares the newest segment final, and returns the number of that stop. */
-  long stopCluster(boolean isHeld, Optional<String> machines) {
-    var stop = stops().begin(isHeld, List.of()).orElseThrow().number();
+  long stopCluster(Optional<String> machines) {
+    var stop = stops().begin(List.of()).orElseThrow().number();
     var segment = catalog().segmentId();
-    stops().declare(new FinalSegment(stop, segment.segment(), segment.object(), machines, isHeld));
+    stops().declare(new FinalSegment(stop, segment.segment(), segment.object(), machines));
     return stop;
   }
 
   long stopCluster() {
-    return stopCluster(/* isHeld= */ false, Optional.empty());
+    return stopCluster(Optional.empty());
   }
 
   /** The nodes take steps only while it waits for them. */

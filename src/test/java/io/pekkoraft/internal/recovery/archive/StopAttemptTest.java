@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** When a cluster of three nodes is closed, and which segment becomes the final one. */
+/** When three nodes are closed, which segment becomes final, and what a shutdown does instead. */
 class StopAttemptTest {
   private static final PeerId S1 = PeerId.of("s1");
   private static final PeerId S2 = PeerId.of("s2");
@@ -72,7 +72,7 @@ class StopAttemptTest {
     @Override
     public CompletableFuture<List<Report>> close(List<Report> some, Stop stop) {
       onClose.run();
-      some.forEach(it -> nodes.get(it.peers().get(0)).closure.closeFor(stop));
+      some.forEach(it -> nodes.get(it.peers().get(0)).durableGate.closeFor(stop));
       return completedFuture(some);
     }
 
@@ -93,32 +93,43 @@ class StopAttemptTest {
       progress.keySet().forEach(peer -> nodes.get(peer).isOpenAfterCheck());
       return survey();
     }
+
+    @Override
+    public CompletableFuture<List<Report>> releaseShutdowns() {
+      progress.replaceAll((peer, now) -> now == Progress.WAITING ? Progress.LEAVING : now);
+      return survey();
+    }
   }
 
-  private StopAttempt attempt(PeerId on, boolean isShutdown) {
-    return new StopAttempt(new Cluster(on), stops, isShutdown, () -> nanos);
+  private StopAttempt attempt(PeerId on) {
+    return new StopAttempt(new Cluster(on), stops, () -> nanos);
   }
 
   /** Returns "waits", "ends", or the failure. */
-  private String run(StopAttempt attempt, Duration limit) {
+  private String run(Job job, CompletableFuture<?> result, Duration limit) {
     for (var deadline = nanos + limit.toNanos(); nanos < deadline; ) {
-      if (!(attempt.step() instanceof Job.Next.After after)) {
+      if (!(job.step() instanceof Job.Next.After after)) {
         break;
       }
       nanos += after.delay().toNanos();
     }
-    return attempt
-        .result()
-        .handle((done, e) -> e == null ? "ends" : Causes.reasonOf(e))
-        .getNow("waits");
+    return result.handle((done, e) -> e == null ? "ends" : Causes.reasonOf(e)).getNow("waits");
   }
 
   private String run(StopAttempt attempt) {
-    return run(attempt, Duration.ofMinutes(1));
+    return run(attempt, attempt.result(), Duration.ofMinutes(1));
+  }
+
+  private String run(ShutdownUpload upload) {
+    return run(upload, upload.result(), Duration.ofMinutes(1));
+  }
+
+  private ShutdownUpload shutdown(PeerId on) {
+    return new ShutdownUpload(new Cluster(on));
   }
 
   private String closeByOperator() {
-    return run(attempt(S2, false));
+    return run(attempt(S2));
   }
 
   private List<PeerId> closedNodes() {
@@ -134,8 +145,8 @@ class StopAttemptTest {
   @DisplayName("the final segment begins after all nodes are closed, and their writes have ended")
   void closes() {
     isDrained = false;
-    var attempt = attempt(S2, false);
-    assertThat(run(attempt, Duration.ofSeconds(1))).isEqualTo("waits");
+    var attempt = attempt(S2);
+    assertThat(run(attempt, attempt.result(), Duration.ofSeconds(1))).isEqualTo("waits");
     assertThat(closedNodes()).containsExactly(S1, S2, S3);
     assertThat(stops.finalSegment()).isEmpty();
 
@@ -143,7 +154,7 @@ class StopAttemptTest {
     isDrained = true;
     assertThat(run(attempt)).isEqualTo("ends");
     assertThat(stops.finalSegment())
-        .contains(new FinalSegment(1, before + 1, "", Optional.of("machines/"), true));
+        .contains(new FinalSegment(1, before + 1, "", Optional.of("machines/")));
   }
 
   @Test
@@ -197,7 +208,7 @@ class StopAttemptTest {
   }
 
   @Test
-  @DisplayName("an attempt fails if a node that has restarted resumes meanwhile")
+  @DisplayName("an attempt fails if an operator opens the cluster meanwhile")
   void resumedMeanwhile() {
     onClose = () -> stops.resume(stops.newest());
     assertThat(closeByOperator()).contains("was opened");
@@ -207,49 +218,49 @@ class StopAttemptTest {
   @Test
   @DisplayName("a shutdown closes nothing and does not wait while another node keeps running")
   void rollingRestart() {
-    stops.announceStandby();
     progress.put(S1, Progress.WAITING);
     progress.put(S2, Progress.WAITING);
-    assertThat(run(attempt(S1, true))).isEqualTo("ends");
+    assertThat(run(shutdown(S1))).isEqualTo("ends");
     assertNothingClosed();
   }
 
   @Test
-  @DisplayName("without a standby, a shutdown of all nodes archives everything, and closes nothing")
-  void noStandby() {
+  @DisplayName("an archive that fails does not keep the nodes from stopping")
+  void shutdownWithFailingArchive() {
     progress.replaceAll((peer, running) -> Progress.WAITING);
+    archiveFails = true;
 
-    assertThat(run(attempt(S1, true))).isEqualTo("ends");
+    assertThat(run(shutdown(S1))).isEqualTo("ends");
 
-    assertThat(segments).isOne();
+    assertThat(progress.values()).containsOnly(Progress.LEAVING);
     assertNothingClosed();
   }
 
   @Test
   @DisplayName("the shutdown of a node that reaches no other closes nothing")
   void lastNode() {
-    stops.announceStandby();
     progress.putAll(Map.of(S1, Progress.WAITING, S2, Progress.LEAVING));
     progress.remove(S3);
-    assertThat(run(attempt(S1, true))).isEqualTo("ends");
+    assertThat(run(shutdown(S1))).isEqualTo("ends");
     assertNothingClosed();
   }
 
   @Test
   @DisplayName(
-      "when all nodes stop, the first one closes them after the last application has ended")
+      "a shutdown of all nodes archives the writes of the last application, and closes nothing")
   void shutdown() {
-    stops.announceStandby();
     progress.putAll(Map.of(S1, Progress.WAITING, S2, Progress.WAITING, S3, Progress.STOPPING));
-    var first = attempt(S1, true);
+    var first = shutdown(S1);
     assertThat(run(first)).isEqualTo("waits");
 
     progress.put(S3, Progress.WAITING);
-    assertThat(run(attempt(S2, true))).isEqualTo("waits");
-    assertNothingClosed();
+    assertThat(run(shutdown(S2))).isEqualTo("waits");
+    assertThat(segments).isZero();
 
     assertThat(run(first)).isEqualTo("ends");
-    assertThat(closedNodes()).hasSize(3);
-    assertThat(stops.finalSegment().orElseThrow().isHeld()).isFalse();
+    assertThat(segments).isOne();
+    assertThat(progress.values()).containsOnly(Progress.LEAVING);
+    assertThat(store.objects).isEmpty();
+    assertNothingClosed();
   }
 }

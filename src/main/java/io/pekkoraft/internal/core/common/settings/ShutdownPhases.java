@@ -9,11 +9,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * All are Pekko's own: a further phase needs a change of one of Pekko's lists, which the
  * application or the order of the class path could undo.
  *
- * @param finalSegment when the application has stopped, and the groups still have their quorums;
+ * @param lastUpload when the application has stopped, and the groups still have their quorums;
  *     empty if there is no such phase
  */
 public record ShutdownPhases(
-    Optional<String> finalSegment, String transferLeadership, String announceLeaving) {
+    Optional<String> lastUpload, String transferLeadership, String announceLeaving) {
 
   /**
    * Peers withdraw first, unless they serve the replicated journal or a cluster. Sharded entities

@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.recovery.archive.DurableWriteGate.Mark;
+import io.pekkoraft.internal.recovery.archive.DurableWriteGate.State;
+import io.pekkoraft.internal.recovery.backup.NodeFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -14,7 +19,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** A cluster and its promoted standby never both accept writes after a final segment. */
-class ClosureTest {
+class DurableWriteGateTest {
   private static final PeerId CLOSED = PeerId.of("s1");
   private static final PeerId ABSENT = PeerId.of("s3");
 
@@ -22,10 +27,10 @@ class ClosureTest {
   private final ArchivedStops stops = new ArchivedStops(new Archive(store));
   private final ClosingNode node = new ClosingNode(store);
 
-  private FinalSegment close(boolean isHeld) {
-    var stop = stops.begin(isHeld, List.of(CLOSED)).orElseThrow();
-    node.closure.closeFor(stop);
-    var end = new FinalSegment(stop.number(), 42, "segment-42", Optional.empty(), isHeld);
+  private FinalSegment close() {
+    var stop = stops.begin(List.of(CLOSED)).orElseThrow();
+    node.durableGate.closeFor(stop);
+    var end = new FinalSegment(stop.number(), 42, "segment-42", Optional.empty());
     stops.declare(end);
     return end;
   }
@@ -51,17 +56,18 @@ class ClosureTest {
   }
 
   @Test
-  @DisplayName("after a shutdown, a node opens only when it has voided the final segment")
+  @DisplayName("a closed node opens only when it has read that the final segment is void")
   void resumes() {
-    var end = close(false);
+    var end = close();
     assertThat(node.isOpenAfterCheck()).as("before its restart").isFalse();
     assertThat(stops.finalSegment()).contains(end);
 
+    stops.resume(end.stop());
     cutOffArchive();
     node.restart(store);
     assertThat(node.isOpen()).isFalse();
     assertThat(node.isOpenAfterCheck()).isFalse();
-    assertThat(node.closure.problems().get(0).description())
+    assertThat(node.gate.refusal().orElseThrow())
         .contains("does not answer", "final-segment = off");
 
     connectArchive();
@@ -78,12 +84,13 @@ class ClosureTest {
   @Test
   @DisplayName("a missing mount, another location, or none, does not open a closed node")
   void otherLocation() {
-    var end = close(false);
+    var end = close();
     var other = new MemoryStore();
     node.restart(other);
     assertThat(node.isOpenAfterCheck()).isFalse();
 
-    new ArchivedStops(new Archive(other)).begin(false, List.of(CLOSED));
+    var otherStops = new ArchivedStops(new Archive(other));
+    otherStops.resume(otherStops.begin(List.of(CLOSED)).orElseThrow().number());
     assertThat(node.isOpenAfterCheck()).as("with a stop of the same number").isFalse();
 
     node.restart(Optional.empty(), true);
@@ -94,10 +101,10 @@ class ClosureTest {
   @Test
   @DisplayName("a node that an operator has closed stays closed and ready, also after a restart")
   void held() {
-    var end = close(true);
+    var end = close();
     node.restart(store);
     assertThat(node.isOpenAfterCheck()).isFalse();
-    assertThat(node.closure.problems()).isEmpty();
+    assertThat(node.durableGate.problems()).isEmpty();
     assertThat(List.of(CLOSED, ABSENT)).filteredOn(node.gate::maySendTo).containsExactly(CLOSED);
 
     stops.resume(end.stop());
@@ -107,8 +114,8 @@ class ClosureTest {
   @Test
   @DisplayName("a node that has missed a later stop opens when that one has ended")
   void missedStop() {
-    var first = close(true);
-    var second = stops.begin(true, List.of()).orElseThrow();
+    var first = close();
+    var second = stops.begin(List.of()).orElseThrow();
     assertThat(stops.promote(first, "standby")).as("the earlier final segment counts").isFalse();
     assertThat(node.isOpenAfterCheck()).isFalse();
 
@@ -119,21 +126,22 @@ class ClosureTest {
   @Test
   @DisplayName("the delayed request of an earlier stop does not replace a later one")
   void delayedStop() {
-    var earlier = stops.begin(true, List.of(CLOSED)).orElseThrow();
+    var earlier = stops.begin(List.of(CLOSED)).orElseThrow();
     stops.resume(earlier.number());
-    close(true);
-    assertThatThrownBy(() -> node.closure.closeFor(earlier)).hasMessageContaining("Another node");
+    close();
+    assertThatThrownBy(() -> node.durableGate.closeFor(earlier))
+        .hasMessageContaining("Another node");
     assertThat(node.isOpenAfterCheck()).isFalse();
   }
 
   @Test
   @DisplayName("after a promotion, a start neither opens the node nor voids the final segment")
   void promoted() {
-    var end = close(false);
+    var end = close();
     assertThat(stops.promote(end, "standby")).isTrue();
     node.restart(store);
     assertThat(node.isOpenAfterCheck()).isFalse();
-    assertThat(node.closure.problems().get(0).description()).contains("was promoted");
+    assertThat(node.durableGate.problems().get(0).description()).contains("was promoted");
     assertThat(stops.promote(end, "standby")).as("repeated").isTrue();
   }
 
@@ -148,7 +156,7 @@ class ClosureTest {
     store.objects = new TreeMap<>();
     node.restart(store);
     assertThat(node.isOpenAfterCheck()).isFalse();
-    assertThat(node.closure.problems().get(0).description()).contains("is not the one");
+    assertThat(node.durableGate.problems().get(0).description()).contains("is not the one");
 
     store.objects = mounted;
     stops.revokePromotion();
@@ -168,7 +176,7 @@ class ClosureTest {
   @Test
   @DisplayName("the setting opens a node at once, which voids the final segment as soon as it can")
   void overridden() {
-    close(true);
+    close();
     cutOffArchive();
     node.restart(Optional.of(store), false);
     assertThat(node.isOpenAfterCheck()).isTrue();
@@ -178,6 +186,73 @@ class ClosureTest {
     connectArchive();
     assertThat(node.isOpenAfterCheck()).isTrue();
     assertThat(stops.finalSegment()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a node whose promotion is revoked stays closed until its stop has ended too")
+  void revokedWhileClosed() {
+    var end = close();
+    stops.promote(end, "standby");
+    node.isOpenAfterCheck();
+    assertThat(node.durableGate.state()).isEqualTo(State.CLOSED_AND_PROMOTED);
+
+    stops.revokePromotion();
+    assertThat(node.isOpenAfterCheck()).isFalse();
+    assertThat(node.durableGate.state()).isEqualTo(State.CLOSED);
+
+    stops.resume(end.stop());
+    assertThat(node.isOpenAfterCheck()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a node that could not write its mark is closed, and writes the mark later")
+  void fullDisk() {
+    stops.promoteByForce("standby");
+    node.isDiskFull = true;
+    assertThat(node.isOpenAfterCheck()).isFalse();
+
+    node.isDiskFull = false;
+    node.isOpenAfterCheck();
+    node.restart(store);
+
+    assertThat(node.isOpen()).isFalse();
+  }
+
+  /** Installs the files that version 0.3.0 has written when all nodes shut down. */
+  private FinalSegment closeAtShutdownOf030() throws Exception {
+    var files = Path.of(getClass().getResource("/closed-by-0.3.0").toURI());
+    for (var name : List.of("standby/announced", "stops/1", "stops/1.final")) {
+      store.create(name, Files.readAllBytes(files.resolve("archive").resolve(name)));
+    }
+    node.disk = DurableWriteGate.read(NodeFile.in(files.toString(), "closed-mark", Mark.class));
+    node.restart(store);
+    return new FinalSegment(1, 42, "segment-42", Optional.of("machines/set/"));
+  }
+
+  @Test
+  @DisplayName("a node that 0.3.0 has closed at a shutdown stays closed until `ctl open`")
+  void opensAfter030() throws Exception {
+    var end = closeAtShutdownOf030();
+    assertThat(node.isOpenAfterCheck()).isFalse();
+    assertThat(node.gate.refusal().orElseThrow()).endsWith("`pekko-raft ctl open`.");
+    assertThat(node.durableGate.problems()).isEmpty();
+    assertThat(List.of(CLOSED, ABSENT)).filteredOn(node.gate::maySendTo).containsExactly(CLOSED);
+    assertThat(stops.finalSegment()).contains(end);
+
+    stops.resume(stops.newest());
+
+    assertThat(node.isOpenAfterCheck()).isTrue();
+  }
+
+  @Test
+  @DisplayName("the final segment of a shutdown of 0.3.0 still allows a promotion after a start")
+  void promotesAfter030() throws Exception {
+    var end = closeAtShutdownOf030();
+    node.isOpenAfterCheck();
+
+    assertThat(stops.promote(end, "standby")).isTrue();
+
+    assertThat(node.isOpenAfterCheck()).isFalse();
   }
 
   /** Returns false if {@code outer} makes too few requests for {@code inner} to run. */
@@ -195,22 +270,26 @@ class ClosureTest {
   }
 
   @Test
-  @DisplayName("whenever a start and a promotion overlap, exactly one of them succeeds")
+  @DisplayName("whenever `ctl open` and a promotion overlap, exactly one of them succeeds")
   void race() {
-    for (var isStartOuter : List.of(true, false)) {
+    for (var isOpenOuter : List.of(true, false)) {
       var overlaps = true;
       for (var access = 1; overlaps; access++) {
-        var world = new ClosureTest();
-        var end = world.close(false);
+        var world = new DurableWriteGateTest();
+        var end = world.close();
         world.node.restart(world.store);
         var isPromoted = new AtomicBoolean();
         var hasOpened = new AtomicBoolean();
-        Runnable start = () -> hasOpened.set(world.node.isOpenAfterCheck());
+        Runnable open =
+            () -> {
+              world.stops.resume(end.stop());
+              hasOpened.set(world.node.isOpenAfterCheck());
+            };
         Runnable promote = () -> isPromoted.set(world.stops.promote(end, "standby"));
         overlaps =
-            isStartOuter
-                ? world.interleave(access, start, promote)
-                : world.interleave(access, promote, start);
+            isOpenOuter
+                ? world.interleave(access, open, promote)
+                : world.interleave(access, promote, open);
 
         assertThat(hasOpened.get() && isPromoted.get()).as("both, at access %d", access).isFalse();
         assertThat(world.node.isOpenAfterCheck())
