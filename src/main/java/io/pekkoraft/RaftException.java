@@ -115,7 +115,8 @@ public abstract sealed class RaftException extends RuntimeException {
 
   /**
    * The request can't be served now, as the message describes. It had no effect. Try again later,
-   * unless the message names a cause that you must correct first, such as snapshots that fail.
+   * unless the message names a cause that you must correct first, such as snapshots that fail, or a
+   * cluster that is closed for writes.
    */
   public static final class Overloaded extends RaftException {
     private static final long serialVersionUID = 1L;

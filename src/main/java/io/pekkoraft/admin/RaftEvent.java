@@ -514,6 +514,10 @@ public sealed interface RaftEvent {
        * leader cannot apply a committed entry.
        */
       OVERLOADED,
+      /**
+       * The cluster is closed for writes, by {@code ctl close} or by the promotion of a standby.
+       */
+      CLOSED,
       /** The command is larger than {@code pekko-raft.proposals.max-command-size}. */
       TOO_LARGE,
       /** The command cannot be serialized and deserialized. */
@@ -533,6 +537,7 @@ public sealed interface RaftEvent {
         case OVERLOADED ->
             "it is overloaded or can't apply a committed entry. A refused command can be sent again"
                 + " later. If this continues, `pekko-raft ctl explain` shows the cause";
+        case CLOSED -> "the cluster is closed for writes. `pekko-raft ctl status` shows why";
         case TOO_LARGE ->
             "the size limit for a command was exceeded. Send smaller commands, or raise"
                 + " pekko-raft.proposals.max-command-size";
@@ -544,7 +549,7 @@ public sealed interface RaftEvent {
 
     @Override
     public boolean isWarning() {
-      return reason != Reason.TRANSFERRING_LEADERSHIP;
+      return reason != Reason.TRANSFERRING_LEADERSHIP && reason != Reason.CLOSED;
     }
   }
 

@@ -161,7 +161,8 @@ final class ArchiveCommands {
       description = {
         "Closes the cluster for writes, and archives the last ones, so that its standby can be"
             + " promoted without a loss.",
-        "The cluster serves reads, and stays closed across restarts, until `ctl open`."
+        "The cluster stays closed across restarts, until `ctl open`. It serves reads, except those"
+            + " of entities whose shards use RaftLease."
       })
   static final class Close extends CtlCommand.Subcommand {
     @Override
@@ -176,6 +177,9 @@ final class ArchiveCommands {
             ctl.println(
                 "The cluster is closed for writes, and the archive has all that it has"
                     + " acknowledged.");
+            ctl.println(
+                "Locks can't be renewed now, so entities whose shards use RaftLease stop, and"
+                    + " answer no reads.");
             ctl.println(
                 "Promote the standby with `pekko-raft backup promote ARCHIVE`, or go back with"
                     + " `pekko-raft ctl open`.");

@@ -12,6 +12,7 @@ import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.cluster.downing.Downing;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.Explanations;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.ops.erasure.Erasure;
@@ -265,7 +266,7 @@ final class MetricsCollector {
               follower ->
                   new Row(
                       tags(leader).and("follower", follower.getKey().value()),
-                      leader.lastIndex().value() - follower.getValue().matchIndex().value()));
+                      RaftStatusValue.lagOf(follower.getValue(), leader)));
     }
 
     private static Tags tags(RaftStatus status) {

@@ -94,7 +94,10 @@ public final class Call<R> implements WriterClient.Message {
             + group
             + " of the event store has not served a request within "
             + SettingsReader.text(timeout)
-            + ". Check that a quorum of its replicas is running."
+            // A writer that rejects a request is running, and its error names the actual cause.
+            + (lastFailure instanceof Overloaded
+                ? "."
+                : ". Check that a quorum of its replicas is running.")
             + (lastFailure == null ? "" : " The last error was: " + lastFailure.getMessage());
     callback.accept(
         null,

@@ -19,6 +19,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
@@ -231,6 +232,20 @@ class WriterClientTest implements EventTransport, PeerTransport {
 
     assertThat(failureOf(sent)).isInstanceOf(OutcomeUnknown.class);
     assertThat(failureOf(refused)).isInstanceOf(NotLeader.class).hasMessageContaining("quorum");
+  }
+
+  @Test
+  @DisplayName("if the writer has rejected a request, the timeout gives its reason, and no other")
+  void timesOutWhileClosed() {
+    laterReplies = Optional.of(new Overloaded("The cluster is closed for writes."));
+    nextReply = laterReplies;
+    var refused = ask(append("A|1", 1, 1));
+
+    host.pass(TIMEOUT.plus(CallQueue.TOLERANCE));
+
+    assertThat(failureOf(refused))
+        .hasMessageContaining("closed for writes")
+        .hasMessageNotContaining("quorum");
   }
 
   @Test

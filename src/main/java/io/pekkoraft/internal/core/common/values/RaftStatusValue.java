@@ -102,6 +102,18 @@ public record RaftStatusValue(
     return with(this, "lastApplied", lastApplied);
   }
 
+  /**
+   * The number of entries that a follower has not acknowledged to its leader.
+   *
+   * <p>The match index is 0 until the follower has acknowledged something in the leader's term, for
+   * example while its node is down. The result is then only the length of the leader's log. The
+   * last index would be no count of entries, because a restore lets the indexes jump by trillions.
+   */
+  public static long lagOf(FollowerStatus follower, RaftStatus leader) {
+    var match = follower.matchIndex().value();
+    return leader.lastIndex().value() - (match > 0 ? match : leader.firstIndex().value() - 1);
+  }
+
   public RaftStatusValue withFirstIndex(LogIndex firstIndex) {
     return with(this, "firstIndex", firstIndex);
   }

@@ -72,9 +72,9 @@ public final class RefusalReporter {
     context.publish(new ProposalsRefused(state.group(), state.id(), reason, count));
   }
 
-  private static Reason reason(RaftException refusal) {
+  private Reason reason(RaftException refusal) {
     if (refusal instanceof Overloaded) {
-      return Reason.OVERLOADED;
+      return context.whyClosed().isPresent() ? Reason.CLOSED : Reason.OVERLOADED;
     }
     if (refusal instanceof CommandRefused refused) {
       return refused.reason() == CommandRefused.Reason.TOO_LARGE

@@ -123,4 +123,16 @@ class RaftEventLogTest {
     assertThat(leader.events(ProposalsRefused.class))
         .allMatch(refused -> refused.reason() == ProposalsRefused.Reason.OVERLOADED);
   }
+
+  @Test
+  @DisplayName("a leader that is closed for writes says so, and does not warn of an overload")
+  void refusalsWhileClosed() {
+    var leader = given().closedForWrites().leader();
+
+    leader.receivesProposal("x");
+
+    var event = leader.events(ProposalsRefused.class).get(0);
+    assertThat(event.description()).contains("closed for writes").doesNotContain("overloaded");
+    assertThat(event.isWarning()).isFalse();
+  }
 }

@@ -65,6 +65,7 @@ public final class GivenPeer {
   private String settings = "";
   private MemoryBudget memory = MemoryBudget.unlimited();
   private Optional<ManualTimePeers> manualTime = Optional.empty();
+  private Optional<String> whyClosed = Optional.empty();
   private boolean diskStalled;
   private long journalLoss;
   private boolean isSnapshotLost;
@@ -143,6 +144,12 @@ public final class GivenPeer {
    */
   public GivenPeer withSettings(String config) {
     settings = config;
+    return this;
+  }
+
+  /** The peer's node is closed for writes, as after {@code ctl close}. */
+  public GivenPeer closedForWrites() {
+    whyClosed = Optional.of("An operator has closed the cluster for writes.");
     return this;
   }
 
@@ -273,7 +280,7 @@ public final class GivenPeer {
             RaftMetrics.NONE,
             failureDetector,
             memory,
-            /* whyClosed= */ Optional::empty,
+            () -> whyClosed,
             manualTime));
   }
 

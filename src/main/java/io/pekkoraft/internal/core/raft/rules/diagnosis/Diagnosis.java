@@ -11,6 +11,7 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts.LeaderFacts;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -133,10 +134,17 @@ public final class Diagnosis {
           "falls behind, because it has a full disk",
           "Enlarge the disk.");
     } else if (!status.hasCaughtUp()) {
-      var missing = entriesBetween(status.lastApplied(), status.catchUpTarget());
-      add(Kind.CATCHING_UP, "is catching up, with " + missing + " entries to go");
+      // The difference of these indexes is no count of entries if a restore lies between them.
+      add(
+          Kind.CATCHING_UP,
+          "is catching up: it has applied index "
+              + status.lastApplied()
+              + ", and must reach "
+              + status.catchUpTarget());
     }
-    var unapplied = entriesBetween(status.lastApplied(), status.commitIndex());
+    // The entries before the log are not applied one by one, because a snapshot replaces them.
+    var appliedInLog = Math.max(status.lastApplied().value(), status.firstIndex().value() - 1);
+    var unapplied = status.commitIndex().value() - appliedInLog;
     if (unapplied > settings.limits().lagThreshold()) {
       add(Kind.APPLY_BACKLOG, "has " + unapplied + " entries that are committed, but not applied");
     }
@@ -216,10 +224,12 @@ public final class Diagnosis {
   }
 
   private void checkFollower(PeerId follower, FollowerStatus progress) {
-    var entries = entriesBetween(progress.matchIndex(), status.lastIndex());
-    var behind = "is " + entries + " entries behind";
+    var entries = RaftStatusValue.lagOf(progress, status);
+    var isExact = progress.matchIndex().isAfter(LogIndex.ZERO);
+    var behind = (isExact ? "is " : "is at least ") + entries + " entries behind";
     if (progress.state() == FollowerStatus.State.SNAPSHOT) {
-      addOfFollower(follower, Kind.FOLLOWER_NEEDS_SNAPSHOT, behind + ", and gets a snapshot");
+      var need = isExact ? behind : "needs entries that the leader no longer has";
+      addOfFollower(follower, Kind.FOLLOWER_NEEDS_SNAPSHOT, need + ", and gets a snapshot");
     } else if (entries > settings.limits().lagThreshold()) {
       addOfFollower(follower, Kind.FOLLOWER_LAGGING, behind + " (" + progress.state() + ")");
     }
@@ -239,10 +249,6 @@ public final class Diagnosis {
 
   private Configuration configuration() {
     return status.configuration().configuration();
-  }
-
-  private static long entriesBetween(LogIndex from, LogIndex to) {
-    return to.value() - from.value();
   }
 
   private static String ms(Duration duration) {

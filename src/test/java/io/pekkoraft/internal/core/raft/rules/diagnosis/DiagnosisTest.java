@@ -44,9 +44,11 @@ class DiagnosisTest {
                   .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft"))));
 
   private Configuration configuration = Configuration.of(PeerId.setOf("p1", "p2", "p3"));
+  private long firstIndex = 1;
   private long lastIndex = 100;
   private long commitIndex = 100;
   private long lastApplied = 100;
+  private long catchUpTarget;
   private FollowerStatus p2Status = follower(100, State.REPLICATE);
   private Optional<Duration> leaderlessFor = Optional.empty();
 
@@ -87,7 +89,7 @@ class DiagnosisTest {
     leaderFacts.ifPresent(
         present -> {
           followers.put(P2, p2Status);
-          followers.put(P3, follower(100, State.REPLICATE));
+          followers.put(P3, follower(lastIndex, State.REPLICATE));
         });
     var status =
         RaftStatusValue.recovering(P1, "group")
@@ -95,6 +97,8 @@ class DiagnosisTest {
             .withTerm(Term.of(3))
             .withCommitIndex(LogIndex.of(commitIndex))
             .withLastApplied(LogIndex.of(lastApplied))
+            .withCatchUpTarget(LogIndex.of(catchUpTarget))
+            .withFirstIndex(LogIndex.of(firstIndex))
             .withLastIndex(LogIndex.of(lastIndex))
             .withFollowers(followers)
             .withConfiguration(new VersionedConfiguration(LogIndex.ZERO, configuration))
@@ -172,6 +176,41 @@ class DiagnosisTest {
 
     p2Status = follower(lastIndex - 10, State.REPLICATE);
     assertProgressing(explainLeader());
+  }
+
+  /** A restore takes the first index of a group from the wall clock. */
+  private void restoreGroup(long entriesSince) {
+    firstIndex = 633_821_271_950_000L;
+    lastIndex = firstIndex + entriesSince - 1;
+    commitIndex = lastIndex;
+    lastApplied = lastIndex;
+  }
+
+  @Test
+  @DisplayName("the indexes that a restore has skipped do not count as the lag of a follower")
+  void lagAfterRestore() {
+    p2Status = follower(0, State.PROBE);
+    restoreGroup(10);
+    assertProgressing(explainLeader());
+
+    restoreGroup(92);
+    assertThat(explainLeader().description()).endsWith("is at least 92 entries behind (PROBE)");
+
+    p2Status = follower(0, State.SNAPSHOT);
+    assertThat(explainLeader().description())
+        .endsWith("needs entries that the leader no longer has, and gets a snapshot");
+  }
+
+  @Test
+  @DisplayName("a peer that lacks the snapshot of a restored group does not count skipped indexes")
+  void catchingUpAfterRestore() {
+    restoreGroup(5);
+    lastApplied = 0;
+    catchUpTarget = commitIndex;
+
+    assertThat(explainAs(Role.FOLLOWER).problems())
+        .extracting(it -> it.text())
+        .containsExactly("is catching up: it has applied index 0, and must reach " + commitIndex);
   }
 
   @Test
