@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 final class StandbyMutants {
   private static final String CUT = "own: all directories of a new cluster have the same cut";
   private static final String LOSSLESS = "own: only a forced promotion loses acknowledged writes";
+  private static final String ONE = "own: two clusters accept writes only after a warning";
+  private static final String DAMAGE = "own: a standby does not promote corrupt files";
   private static final String VOTES = "§5.2: a peer does not forget its vote";
   private static final String ERASURE = "own: deleted data leaves a standby by the deadline";
 
@@ -50,7 +52,7 @@ final class StandbyMutants {
             "a promotion trusts the reports from before the freeze",
             CUT,
             Story.PROMOTION,
-            in("Promotion", "if (choice.filter(Choice::isOfArchive).isEmpty())", "if (false)")),
+            in("Promotion", "if (best.filter(Choice::isOfArchive).isEmpty())", "if (false)")),
         mutant(
             "a promotion goes on although the former cluster has resumed",
             LOSSLESS,
@@ -60,15 +62,40 @@ final class StandbyMutants {
             "locks skip their wait after a forced promotion",
             LOSSLESS,
             Story.PROMOTION,
-            in("Promotion", "isPlanned && losses.isEmpty()", "true")),
+            in("Promotion", "!isForced && fencedAt.isPresent() && losses.isEmpty()", "true")),
         mutant(
             "two standbys of one archive are promoted",
             LOSSLESS,
             Story.PROMOTION,
             edit(
                 "internal/recovery/archive/ArchivedStops.java",
-                "!id.startsWith(standby + \".\")",
-                "false")),
+                "id.startsWith(standby + \".\") && isCandidate(id)",
+                "true")),
+        mutant(
+            "a promotion trusts the server's conditional write",
+            ONE,
+            Story.PROMOTION,
+            edit("internal/recovery/archive/ArchivedStops.java", "&& isCandidate(id)", "")),
+        mutant(
+            "a command revokes a promotion that another command relies on",
+            ONE,
+            Story.PROMOTION,
+            edit("internal/recovery/archive/ArchivedStops.java", "&& !isShared(id)", "")),
+        mutant(
+            "a forced promotion does not fence through a corrupt archive",
+            ONE,
+            Story.PROMOTION,
+            in("Promotion", "&& stops.hasArchive()", "&& offer.state().isPresent()")),
+        mutant(
+            "a standby does not scrub its tables",
+            DAMAGE,
+            Story.STANDBY,
+            in("Standby", "scrub.advance(replay.stores())", "false")),
+        mutant(
+            "a standby is promoted without verifying its tables",
+            DAMAGE,
+            Story.STANDBY,
+            in("Standby", "scrub.runLastPass(replay.stores())", "0")),
         mutant(
             "a copy of a standby's directory founds its peers again",
             VOTES,

@@ -325,11 +325,7 @@ final class StandbyCommands {
                 (name, it) ->
                     println("  The machine group " + name + " is as of " + it.time() + "."));
       }
-      if (!decision.isFormerShutOut()) {
-        println(
-            "The former cluster is NOT shut out, because its archive can't be written. Make sure"
-                + " that it never serves again.");
-      }
+      decision.warnings().forEach(this::println);
       shape
           .peers()
           .forEach(

@@ -17,6 +17,8 @@ import java.util.stream.LongStream;
  *   stops/N.final      its {@link FinalSegment}
  *   stops/N.resumed    the cluster accepts writes again, which voids that segment
  *   promoted           a standby has taken over; its ID is that of the standby and a random part
+ *   stops/candidate    the ID of the last promotion that has tried to create the object promoted
+ *   stops/ID.shared    a second command relies on that promotion, so the first must not revoke it
  *   stops/ID.revoked   that promotion was given up
  * </pre>
  *
@@ -26,6 +28,11 @@ import java.util.stream.LongStream;
  * algorithm. At least one of them sees the other, and gives up. The two sides are {@link #promote}
  * and {@link #hasEnded}.
  *
+ * <p>Two standbys may also be promoted at the same moment. They don't know each other's names, so
+ * they use the first half of Lamport's fast mutual exclusion algorithm: write the candidate, check
+ * that {@code promoted} is missing, create it, and read the candidate again. At most one standby
+ * finds its ID in both objects. It is possible that neither does.
+ *
  * <p>The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException}.
  */
 public record ArchivedStops(Archive archive) {
@@ -33,7 +40,16 @@ public record ArchivedStops(Archive archive) {
   private static final String FINAL = ".final";
   private static final String RESUMED = ".resumed";
   private static final String REVOKED = ".revoked";
+  private static final String SHARED = ".shared";
+  private static final String CANDIDATE = FOLDER + "candidate";
   private static final String PROMOTED = "promoted";
+
+  /**
+   * The promotion that shuts the former cluster out, as one standby sees it.
+   *
+   * @param isOwn false if another standby has been promoted, or may have been
+   */
+  public record Claim(String promotion, boolean isOwn) {}
 
   // For a standby.
 
@@ -53,31 +69,77 @@ public record ArchivedStops(Archive archive) {
     if (!isStillTheEnd(end)) {
       return false;
     }
-    var isFirst = createPromotion(standby);
+    var id = newPromotionId(standby);
+    createPromotion(id);
+    var claim = claimOf(standby).filter(Claim::isOwn);
     var hasWon = isStillTheEnd(end);
-    if (isFirst && !hasWon) {
+    // The order of these reads matters: a command that shares the promotion takes the opposite one.
+    if (!hasWon && claim.equals(Optional.of(new Claim(id, true))) && !isShared(id)) {
       revokePromotion();
     }
-    return hasWon && !isOtherPromoted(standby);
+    return hasWon && claim.isPresent();
   }
 
   /** Lets each node of the former cluster refuse writes, as soon as it notices. */
   public void promoteByForce(String standby) {
-    createPromotion(standby);
+    createPromotion(newPromotionId(standby));
   }
 
-  /** Whether a second standby of this archive has taken over. */
-  public boolean isOtherPromoted(String standby) {
-    return promotion().filter(id -> !id.startsWith(standby + ".")).isPresent();
+  /** Returns empty if no standby has taken over, or if the promotion is being revoked. */
+  public Optional<Claim> claimOf(String standby) {
+    return promotion()
+        .filter(id -> !isRevoked(id))
+        .map(id -> new Claim(id, id.startsWith(standby + ".") && isCandidate(id)));
+  }
+
+  /**
+   * Whether the location has an archive, however damaged. A promotion in an empty location, such as
+   * the mount point of a missing volume, would shut nobody out.
+   */
+  public boolean hasArchive() {
+    return archive.hasBegun(1)
+        || !archive.store().list(Archive.MARKERS).isEmpty()
+        || NewestSegment.search(archive).catalog().isPresent();
   }
 
   private boolean isStillTheEnd(FinalSegment end) {
     return finalSegment().equals(Optional.of(end));
   }
 
-  private boolean createPromotion(String standby) {
-    var id = standby + "." + UUID.randomUUID();
-    return promotion().isEmpty() && archive.store().create(PROMOTED, id.getBytes(UTF_8));
+  private static String newPromotionId(String standby) {
+    return standby + "." + UUID.randomUUID();
+  }
+
+  private void createPromotion(String id) {
+    if (promotion().isEmpty()) {
+      if (archive.has(CANDIDATE)) {
+        archive.store().delete(CANDIDATE);
+      }
+      archive.store().create(CANDIDATE, id.getBytes(UTF_8));
+    }
+    var existing = promotion();
+    if (existing.isEmpty()) {
+      archive.store().create(PROMOTED, id.getBytes(UTF_8));
+    } else {
+      mark(nameOf(existing.get(), SHARED));
+    }
+  }
+
+  private boolean isCandidate(String id) {
+    return archive
+        .store()
+        .get(CANDIDATE)
+        .filter(it -> id.equals(new String(it, UTF_8)))
+        .isPresent();
+  }
+
+  private boolean isShared(String promotion) {
+    return archive.has(nameOf(promotion, SHARED));
+  }
+
+  /** The ID comes from an object that may be corrupt, and must still give a valid name. */
+  private static String nameOf(String promotion, String suffix) {
+    return FOLDER + promotion.replaceAll("[^\\w.-]", "_") + suffix;
   }
 
   // For the cluster.
@@ -137,12 +199,12 @@ public record ArchivedStops(Archive archive) {
 
   /** Leaves a trace, because a missing mount also lacks the object {@code promoted}. */
   void revokePromotion() {
-    promotion().ifPresent(id -> mark(FOLDER + id + REVOKED));
+    promotion().ifPresent(id -> mark(nameOf(id, REVOKED)));
     archive.store().delete(PROMOTED);
   }
 
   boolean isRevoked(String promotion) {
-    return archive.has(FOLDER + promotion + REVOKED);
+    return archive.has(nameOf(promotion, REVOKED));
   }
 
   /** Only the existence of such an object counts. */

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.recovery.archive.ArchivedState;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -76,13 +77,34 @@ public record Coordination(ObjectStore store) {
    * @param highestOffset the new cluster assigns only higher offsets
    * @param losses what the operator has accepted with {@code --force}, as sentences
    * @param isFormerShutOut whether the archive tells the former cluster to refuse writes
+   * @param stop the number of the stop in which the former cluster was closed when it was shut out;
+   *     empty if it may still have been accepting writes
    */
   public record Decision(
       ArchivedState state,
       NewCluster cluster,
       long highestOffset,
       List<String> losses,
-      boolean isFormerShutOut) {}
+      boolean isFormerShutOut,
+      Optional<Long> stop) {
+
+    /** What the operator must know or do, apart from the losses, as sentences. */
+    public List<String> warnings() {
+      var warnings = new ArrayList<String>();
+      if (!isFormerShutOut) {
+        warnings.add(
+            "The former cluster is NOT shut out, and neither is another standby, because the"
+                + " archive can't be accessed or written. If one of them runs, two clusters accept"
+                + " writes. Make sure that they never serve again.");
+      } else if (stop.isEmpty()) {
+        warnings.add(
+            "If the former cluster still runs, two clusters accept writes until it finds this"
+                + " promotion in the archive. That takes up to 30 s, and does not happen while it"
+                + " can't reach the archive. Stop its nodes.");
+      }
+      return warnings;
+    }
+  }
 
   Optional<Plan> plan() {
     return read(PLAN, Plan.class);

@@ -29,11 +29,20 @@ import java.util.stream.IntStream;
  * archive is lost, the nodes can't, and may be a segment apart. Then it is the newest state of
  * which each group has a replica, and the other nodes join the new cluster without data.
  *
+ * <p>The command goes through the states of {@link State}, and {@link #transition} lists all
+ * transitions. It keeps nothing on its own machine. If it is interrupted, the next command begins
+ * with the first state, and finds the objects that the earlier one has written.
+ *
  * <p>The methods block, and throw a {@link BackupException}. For one use.
  */
 public final class Promotion {
   /** A node may first have to wait for a timeout of the lost archive. */
   private static final Duration FREEZE_TIMEOUT = Duration.ofMinutes(2);
+
+  private static final String OTHER_STANDBY =
+      "Another standby was promoted, or was being promoted at the same time. Its cluster can't be"
+          + " shut out: if it runs, both clusters accept writes, and this one lacks the writes of"
+          + " the other.";
 
   private final ArchiveTail tail;
   private final ArchivedStops stops;
@@ -42,6 +51,45 @@ public final class Promotion {
   private final Runnable pause;
   private final Coordination.Plan plan;
   private final List<NewCluster.Directory> nodes;
+
+  private boolean isForced;
+
+  /** Known after {@code CHECKING}, and read again in {@code FREEZING}. */
+  private Offer offer;
+
+  /** The highest offset that this command has seen in the archive. */
+  private long archivedOffset;
+
+  /** Empty unless the archive tells the former cluster to refuse writes. */
+  private Optional<ArchivedStops.Claim> claim = Optional.empty();
+
+  /** The final segment after which {@code FENCING} has kept the former cluster closed. */
+  private Optional<FinalSegment> fencedAt = Optional.empty();
+
+  /** Known after {@code CHOOSING}. */
+  private Choice choice;
+
+  /** Known in {@code REPEATING} and {@code PROMOTED}. */
+  private Coordination.Decision decision;
+
+  /** The comments say what each state does, and what remains if the command stops after it. */
+  private enum State {
+    /** Looks for the decision of an earlier command. */
+    STARTING,
+    /** Rejects a promotion that should not or would not succeed. Nothing is changed yet. */
+    CHECKING,
+    /** Shuts the former cluster out. It stays closed until {@code ctl open --force}. */
+    FENCING,
+    /** Stops the nodes, and then finds the end of the archive. They apply no further segment. */
+    FREEZING,
+    /** Chooses the state of the new cluster, and the nodes that found it. */
+    CHOOSING,
+    /** Writes the decision. The nodes then finish their directories without this command. */
+    DECIDING,
+    /** Continues with the decision of another command. */
+    REPEATING,
+    PROMOTED
+  }
 
   /**
    * What the archive offers.
@@ -75,12 +123,101 @@ public final class Promotion {
    * @param isForced whether acknowledged writes may be lost, and the nodes need not be ready
    */
   public Coordination.Decision run(boolean isForced) {
-    var earlier = coordination.decision();
-    if (earlier.isPresent()) {
-      return coordination.decide(earlier.get());
+    this.isForced = isForced;
+    var state = State.STARTING;
+    while (state != State.PROMOTED) {
+      state = transition(state);
     }
-    var offer = check(isForced);
-    var isShutOut = shutOut(offer, isForced);
+    return decision;
+  }
+
+  /** The table of transitions. Each action may also throw, which ends the command. */
+  private State transition(State state) {
+    return switch (state) {
+      case STARTING -> findsDecision() ? State.REPEATING : State.CHECKING;
+      case CHECKING -> after(this::check, State.FENCING);
+      case FENCING -> after(isForced ? this::fenceByForce : this::fence, State.FREEZING);
+      case FREEZING -> after(this::freeze, State.CHOOSING);
+      case CHOOSING -> after(this::chooseWhileFrozen, State.DECIDING);
+      case DECIDING -> decidesFirst() ? State.PROMOTED : State.REPEATING;
+      case REPEATING -> after(this::repeat, State.PROMOTED);
+      case PROMOTED -> State.PROMOTED;
+    };
+  }
+
+  private static State after(Runnable action, State next) {
+    action.run();
+    return next;
+  }
+
+  private boolean findsDecision() {
+    if (plan.end().isPresent()) {
+      throw refusal("These nodes do not --follow. Their restore ends without a promotion.");
+    }
+    var earlier = coordination.decision();
+    earlier.ifPresent(it -> decision = it);
+    return earlier.isPresent();
+  }
+
+  private void check() {
+    if (nodes.size() < plan.nodes()) {
+      throw refusal("Only " + nodes.size() + " of " + plan.nodes() + " nodes have ever started.");
+    }
+    offer = readArchive();
+    var reports = recentReports();
+    var best = choose(reports);
+    var objections = new ArrayList<>(best.map(this::lossesOf).orElse(offer.losses()));
+    objections.addAll(unreadyGroups(reports));
+    if (!isForced && offer.state().isPresent() && isOthers(stops.claimOf(plan.id()))) {
+      objections.add(OTHER_STANDBY);
+    }
+    if (!isForced && !objections.isEmpty()) {
+      throw refusal(String.join(" ", objections) + " To promote nevertheless, add --force.");
+    }
+    var state = best.orElseThrow(this::noChoice).state();
+    state.snapshots().requireClock(now(), state.cut().time());
+  }
+
+  private static boolean isOthers(Optional<ArchivedStops.Claim> claim) {
+    return claim.filter(it -> !it.isOwn()).isPresent();
+  }
+
+  /** Without {@code --force}, the promotion ends here unless it is the only writer from now on. */
+  private void fence() {
+    try {
+      claim = tryToFenceAtFinalSegment() ? stops.claimOf(plan.id()) : Optional.empty();
+    } catch (BackupException e) {
+      throw refusal(
+          "The former cluster and other standbys can't be shut out, so two clusters could accept"
+              + " writes. "
+              + e.getMessage()
+              + " Allow this command to write to the archive, or add --force.");
+    }
+    if (claim.isEmpty() || isOthers(claim)) {
+      throw refusal(
+          "The former cluster has just been opened again, or another standby has been promoted at"
+              + " the same time. See `pekko-raft ctl status`.");
+    }
+  }
+
+  /** The former cluster reads only one object, so damage in all others does not matter here. */
+  private void fenceByForce() {
+    try {
+      if (!tryToFenceAtFinalSegment() && stops.hasArchive()) {
+        stops.promoteByForce(plan.id());
+      }
+      claim = stops.claimOf(plan.id());
+    } catch (BackupException e) {
+      claim = Optional.empty(); // The decision warns that the former cluster is not shut out.
+    }
+  }
+
+  private boolean tryToFenceAtFinalSegment() {
+    fencedAt = offer.stop().filter(end -> stops.promote(end, plan.id()));
+    return fencedAt.isPresent();
+  }
+
+  private void freeze() {
     coordination.freeze();
     offer = readArchive();
     if (!isForced && !offer.losses().isEmpty()) {
@@ -88,58 +225,70 @@ public final class Promotion {
           BackupException.Reason.FAILED,
           "The promotion has begun, but can't end. Repeat it. " + String.join(" ", offer.losses()));
     }
-    var choice = chooseWhileFrozen(offer, isForced);
-    var highest = offer.state().map(it -> tail.end().offset()).orElse(0L);
-    return decide(choice, highest, lossesOf(offer, choice), isShutOut, !isForced);
   }
 
-  /** Throws, before anything is changed, if the promotion should or would not succeed. */
-  private Offer check(boolean isForced) {
-    if (plan.end().isPresent()) {
-      throw refusal("These nodes do not --follow. Their restore ends without a promotion.");
-    } else if (nodes.size() < plan.nodes()) {
-      throw refusal("Only " + nodes.size() + " of " + plan.nodes() + " nodes have ever started.");
+  /** Returns false if another command has written its decision first. */
+  private boolean decidesFirst() {
+    var losses = lossesOf(choice);
+    if (isOthers(claim)) {
+      losses.add(OTHER_STANDBY);
+    } else if (claim.isEmpty() && offer.stop().isPresent()) {
+      losses.add("The former cluster is closed, but can be opened again, and accept later writes.");
     }
-    var offer = readArchive();
-    var reports = recentReports();
-    var choice = choose(offer, reports, isForced);
-    var objections = new ArrayList<>(choice.map(it -> lossesOf(offer, it)).orElse(offer.losses()));
-    objections.addAll(unreadyGroups(reports));
-    if (!isForced && !objections.isEmpty()) {
-      throw refusal(String.join(" ", objections) + " To promote nevertheless, add --force.");
-    }
-    var state = choice.orElseThrow(() -> noChoice(offer)).state();
-    state.snapshots().requireClock(now(), state.cut().time());
-    return offer;
+    var own = decisionFor(choice, losses);
+    decision = coordination.decide(own);
+    return decision.cluster().id().equals(own.cluster().id());
   }
 
+  private void repeat() {
+    decision = coordination.decide(decision);
+  }
+
+  /** Reads as much as the damage of the archive permits. */
   private Offer readArchive() {
     var losses = new ArrayList<String>();
     try {
-      var stop = stops.finalSegment();
+      var stop = readFinalSegment(losses);
       tail.refresh();
       plan.requireSource(tail, coordination);
-      if (stops.isOtherPromoted(plan.id())) {
-        losses.add("Another standby was promoted, and its cluster may have acknowledged writes.");
-      }
+      archivedOffset = Math.max(archivedOffset, tail.end().offset());
       try {
         if (stop.isPresent()) {
           return new Offer(Optional.of(tail.after(stop.get())), stop, losses);
         }
-        losses.add(
-            "The archive has no final segment, so the former cluster may have acknowledged later"
-                + " writes. For a final segment, run `pekko-raft ctl close` there.");
       } catch (BackupException e) {
         losses.add(e.getMessage());
       }
       return new Offer(Optional.of(tail.newest()), Optional.empty(), losses);
     } catch (BackupException e) {
       losses.add(e.getMessage());
-      return new Offer(Optional.empty(), Optional.empty(), losses);
+      return new Offer(Optional.empty(), Optional.empty(), losses.stream().distinct().toList());
     }
   }
 
-  private List<String> lossesOf(Offer offer, Choice choice) {
+  /**
+   * A {@code ctl open} that comes too late voids the final segment, but no node opens, because each
+   * finds the promotion. So a segment at which this command has fenced the cluster stays valid.
+   */
+  private Optional<FinalSegment> readFinalSegment(List<String> losses) {
+    try {
+      var stop = stops.finalSegment().or(() -> fencedAt.filter(it -> claim.isPresent()));
+      if (stop.isEmpty()) {
+        losses.add(
+            "The archive has no final segment, so the former cluster may have acknowledged later"
+                + " writes. For a final segment, run `pekko-raft ctl close` there.");
+      }
+      return stop;
+    } catch (BackupException e) {
+      if (e.reason() != BackupException.Reason.DAMAGED) {
+        throw e;
+      }
+      losses.add(e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private List<String> lossesOf(Choice choice) {
     var losses = new ArrayList<>(offer.losses());
     var saved = choice.state().snapshots();
     saved
@@ -188,7 +337,7 @@ public final class Promotion {
   }
 
   /** The newest state of which each group gets a replica; that of the archive if they are equal. */
-  private Optional<Choice> choose(Offer offer, List<StandbyReport> reports, boolean isForced) {
+  private Optional<Choice> choose(List<StandbyReport> reports) {
     var choices = new ArrayList<Choice>();
     offer.state().ifPresent(state -> choices.add(new Choice(state, reports, true)));
     if (isForced && offer.stop().isEmpty()) {
@@ -206,55 +355,35 @@ public final class Promotion {
   }
 
   /** A report is some seconds old. Its state is certain only once its node has stopped there. */
-  private Choice chooseWhileFrozen(Offer offer, boolean isForced) {
+  private void chooseWhileFrozen() {
     var reports = recentReports();
-    var choice = choose(offer, reports, isForced);
-    if (choice.filter(Choice::isOfArchive).isEmpty()) {
+    var best = choose(reports);
+    if (best.filter(Choice::isOfArchive).isEmpty()) {
       var waiting = new Stopwatch(clock);
       while (!reports.stream().allMatch(StandbyReport::isFrozen)
           && !waiting.hasPassed(FREEZE_TIMEOUT)) {
         pause.run();
         reports = recentReports();
       }
-      choice = choose(offer, reports.stream().filter(StandbyReport::isFrozen).toList(), isForced);
+      best = choose(reports.stream().filter(StandbyReport::isFrozen).toList());
     }
-    if (choice.isEmpty()) {
+    if (best.isEmpty()) {
       coordination.thaw();
     }
-    return choice.orElseThrow(() -> noChoice(offer));
+    choice = best.orElseThrow(this::noChoice);
   }
 
-  private static BackupException noChoice(Offer offer) {
+  private BackupException noChoice() {
     return refusal(
         (offer.state().isEmpty()
                 ? String.join(" ", offer.losses()) + " And no state has a replica of each group"
                 : "Not each group has a replica")
             + " on a node that has reported in the last minute. See `pekko-raft backup standby`,"
-            + " and compare the clocks.");
-  }
-
-  /** Returns whether the archive now tells the former cluster to refuse writes. */
-  private boolean shutOut(Offer offer, boolean isForced) {
-    try {
-      if (offer.stop().filter(end -> stops.promote(end, plan.id())).isPresent()) {
-        return true;
-      } else if (!isForced) {
-        throw refusal("The former cluster has just been opened, or another standby has won.");
-      } else if (offer.state().isPresent()) {
-        stops.promoteByForce(plan.id());
-      }
-      return offer.state().isPresent();
-    } catch (BackupException e) {
-      if (e.reason() == BackupException.Reason.REFUSED) {
-        throw e;
-      } else if (isForced) {
-        return false;
-      }
-      throw refusal(
-          "The former cluster can't be shut out: "
-              + e.getMessage()
-              + " Allow this command to write to the archive, or add --force.");
-    }
+            + " and compare the clocks."
+            + (claim.isEmpty()
+                ? ""
+                : " The former cluster is shut out already. Repeat this command, or run"
+                    + " `pekko-raft ctl open --force` there."));
   }
 
   /** Ends a restore that does not follow the archive, if all its nodes have the data. */
@@ -264,16 +393,12 @@ public final class Promotion {
       var state = plan.end().orElseThrow();
       state.snapshots().requireClock(now(), state.cut().time());
       tail.refresh();
-      decide(new Choice(state, reports, true), tail.end().offset(), List.of(), false, false);
+      archivedOffset = tail.end().offset();
+      coordination.decide(decisionFor(new Choice(state, reports, true), List.of()));
     }
   }
 
-  private Coordination.Decision decide(
-      Choice choice,
-      long archivedOffset,
-      List<String> losses,
-      boolean isShutOut,
-      boolean isPlanned) {
+  private Coordination.Decision decisionFor(Choice choice, List<String> losses) {
     var ids = new HashMap<String, String>();
     choice.founders().forEach(it -> ids.put(it.node().name(), it.directory()));
     var all =
@@ -288,15 +413,15 @@ public final class Promotion {
     var cluster =
         NewCluster.draw(
             plan.shape(), state.cut().format(), now(), all, founders, state.snapshots());
-    if (isPlanned && losses.isEmpty()) {
+    if (!isForced && fencedAt.isPresent() && losses.isEmpty()) {
       cluster = cluster.withFinalSnapshots();
     }
     var highest =
         coordination.reports(plan).stream()
             .mapToLong(StandbyReport::offsetBound)
             .reduce(Math.max(archivedOffset, state.cut().offset()), Math::max);
-    return coordination.decide(
-        new Coordination.Decision(state, cluster, highest, losses, isShutOut));
+    return new Coordination.Decision(
+        state, cluster, highest, losses, claim.isPresent(), fencedAt.map(FinalSegment::stop));
   }
 
   private Instant now() {

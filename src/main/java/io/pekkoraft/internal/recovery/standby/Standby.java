@@ -11,6 +11,7 @@ import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
 import io.pekkoraft.internal.recovery.backup.RestorePlan;
+import io.pekkoraft.internal.store.replica.StoreException;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import io.pekkoraft.internal.store.rocksdb.StoreFiles;
 import java.nio.file.Path;
@@ -49,6 +50,7 @@ public final class Standby implements Job {
   private final Environment environment;
   private final StandbyDirectory directory;
   private final Reporter reporter;
+  private final StandbyScrub scrub;
   private final Stopwatch sincePoll;
   private final Stopwatch sinceFailure;
 
@@ -74,6 +76,9 @@ public final class Standby implements Job {
   private String snapshotsVersion = "";
   private Optional<String> problem = Optional.empty();
   private Duration retryPause = Duration.ZERO;
+
+  /** Describes corrupt files of this node. The reports have it until their data is loaded again. */
+  private Optional<String> damage = Optional.empty();
 
   private enum Phase {
     /** Waits for the plan, and for the other nodes, whose zones decide which groups it gets. */
@@ -146,6 +151,7 @@ public final class Standby implements Job {
     this.options = options;
     this.environment = environment;
     this.reporter = new Reporter(coordination, options.end().isEmpty(), environment);
+    this.scrub = new StandbyScrub(environment.clock());
     this.sincePoll = new Stopwatch(environment.clock());
     this.sinceFailure = new Stopwatch(environment.clock());
     this.directory = new StandbyDirectory(options.directory(), archive.store());
@@ -169,15 +175,21 @@ public final class Standby implements Job {
       var next = tryToAdvance();
       report();
       return next;
-    } catch (StorageEngine.Damaged e) {
-      if (replay == null || directory.isPrepared()) {
+    } catch (StorageEngine.Damaged | StoreException e) {
+      var isDamage = !(e instanceof StoreException failure) || failure.isDamage();
+      if (!isDamage || replay == null || directory.isPrepared()) {
         throw e;
       }
       replay.discardAll();
-      var next = failed("This node's copy is damaged, and is loaded again. " + e.getMessage());
+      var next = failed(onDamage(e.getMessage()));
       report();
       return next;
     }
+  }
+
+  private String onDamage(String reason) {
+    damage = Optional.of("This node's copy is damaged, and is loaded again. " + reason);
+    return damage.get();
   }
 
   private Next tryToAdvance() {
@@ -294,6 +306,9 @@ public final class Standby implements Job {
 
   private Next follow() {
     replay.maintain();
+    if (plan.end().isEmpty() && scrub.advance(replay.stores())) {
+      verifySnapshots();
+    }
     var mayReadArchive = !waitsForRetry();
     if (isIdle || sincePoll.hasPassed(POLL_INTERVAL)) {
       poll(mayReadArchive);
@@ -313,6 +328,7 @@ public final class Standby implements Job {
       return busy();
     }
     keepSnapshots(goal.get());
+    damage = Optional.empty();
     succeeded();
     if (isFinal) {
       report();
@@ -358,6 +374,16 @@ public final class Standby implements Job {
     snapshotsVersion = version;
   }
 
+  private void verifySnapshots() {
+    var reason = directory.discardDamagedSnapshots();
+    if (reason.isPresent()) {
+      snapshotsMinute = Instant.MIN;
+      snapshotsVersion = "";
+      onDamage(reason.get());
+      report();
+    }
+  }
+
   // Finishing.
 
   private Next finish(Coordination.Decision decided) {
@@ -376,22 +402,39 @@ public final class Standby implements Job {
         succeeded();
         return busy();
       }
+      verifySnapshots();
       directory.keep(decided.state().snapshots());
+      replay.discardNext();
+      verifyTables();
       if (!coordination.mayFound(directory.id(), directory.token())) {
         return joinWithoutData(decided);
       }
-      replay.discardNext();
       directory.prepare(decided, replay.consistent().orElseThrow());
     }
     replay.consistent().ifPresent(data -> directory.adopt(decided.cluster(), data));
     closeReplay();
     directory.publish();
     succeeded();
+    damage = Optional.empty();
     return end(
         (plan.end().isPresent() ? "The restore is complete." : "The standby is promoted.")
             + " Start the node on ["
             + directory
             + "].");
+  }
+
+  /** A restore that does not follow has verified its files just now, when it loaded them. */
+  private void verifyTables() {
+    var unverified = plan.end().isEmpty() ? scrub.runLastPass(replay.stores()) : 0;
+    if (unverified > 0) {
+      environment
+          .out()
+          .accept(
+              "To keep the failover short, "
+                  + (1 + (unverified >> 20))
+                  + " MiB of this node's files were not verified once more. The node's scrub"
+                  + " begins to verify them within 5 minutes of its start.");
+    }
   }
 
   private Next end(String line) {
@@ -421,9 +464,13 @@ public final class Standby implements Job {
                 it -> directory.snapshots().map(saved -> new ArchivedState(it.cut(), saved))),
             0,
             isFrozen,
-            problem,
+            problem.map(this::withDamage).or(() -> damage),
             now),
         () -> data.map(it -> it.offsetBound(now.plus(StandbyReport.SILENCE))).orElse(0L));
+  }
+
+  private String withDamage(String reason) {
+    return damage.filter(it -> !it.equals(reason)).map(it -> it + " " + reason).orElse(reason);
   }
 
   private StandbyReport.State state() {

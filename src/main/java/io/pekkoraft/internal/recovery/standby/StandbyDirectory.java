@@ -197,6 +197,23 @@ final class StandbyDirectory implements AutoCloseable {
         });
   }
 
+  /**
+   * Verifies the local snapshots. Corrupt ones are forgotten, so that {@link #keep} copies them
+   * again.
+   *
+   * @return the damage; empty if the snapshots are intact
+   */
+  Optional<String> discardDamagedSnapshots() {
+    try {
+      note.snapshots()
+          .ifPresent(it -> it.open(new DirectoryStore(staged.resolve(note.snapshotsIn()))));
+      return Optional.empty();
+    } catch (BackupException e) {
+      onDisk(() -> save(new Note(note.id(), Optional.empty(), "", note.token(), false)));
+      return Optional.of("A snapshot of a group in [" + staged + "] is corrupt or missing.");
+    }
+  }
+
   private void deleteOtherSnapshots() throws IOException {
     for (var entry : entriesOf(staged)) {
       var name = entry.getFileName().toString();

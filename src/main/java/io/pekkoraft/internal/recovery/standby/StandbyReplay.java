@@ -5,10 +5,12 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.recovery.archive.ArchiveCut;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
+import io.pekkoraft.internal.store.replica.NewStore;
 import io.pekkoraft.internal.store.rocksdb.StoreFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -181,7 +183,12 @@ final class StandbyReplay implements AutoCloseable {
     if (next.isPresent()) {
       current.ifPresent(this::discardIfOverdue);
     }
-    erasure.advance(all().flatMap(data -> data.stores().stream()).toList());
+    erasure.advance(stores());
+  }
+
+  /** All open databases, of the current and the next data. */
+  List<NewStore> stores() {
+    return all().flatMap(data -> data.stores().stream()).toList();
   }
 
   /** Data that the archive does not continue never learns of the later deletions. */

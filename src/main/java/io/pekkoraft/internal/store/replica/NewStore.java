@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import io.pekkoraft.internal.store.rocksdb.StoreFiles;
+import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -100,6 +101,17 @@ public final class NewStore implements AutoCloseable {
           });
     }
     return page.build();
+  }
+
+  /** See {@link StorageEngine#tables}. It also verifies the files that list the tables. */
+  public List<StoredFile> verifiedTableList() {
+    engine().verifyManifest();
+    return engine().tables();
+  }
+
+  /** See {@link StorageEngine#verify(StoredFile)}. */
+  public void verify(StoredFile table) {
+    engine().verify(table);
   }
 
   /** Makes all writes durable. */

@@ -16,16 +16,19 @@ import io.pekkoraft.internal.store.schema.WriterHandover;
 import io.pekkoraft.testkit.SimulatedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a standby is promoted, at which cut, and which directories found the new cluster. */
 @Slow
@@ -85,26 +88,139 @@ class PromotionTest extends StandbyFixture {
     var last = stops().finalSegment().orElseThrow();
 
     during("createPromotion", () -> assertThat(stops().promote(last, "other")).isTrue());
-    assertRefused(/* isForced= */ false, "another standby has won");
+    assertRefused(/* isForced= */ false, "another standby has been promoted");
     assertRefused(/* isForced= */ false, "Another standby was promoted");
 
     assertThat(stops().promote(last, "other")).isTrue();
-    assertThat(promote(/* isForced= */ true).losses()).hasSize(1);
+    assertThat(promote(/* isForced= */ true).losses())
+        .singleElement()
+        .asString()
+        .contains("both clusters accept writes");
   }
 
   @Test
-  @DisplayName("only a forced promotion succeeds with a read-only archive")
+  @DisplayName("two standbys do not both win on a server that ignores conditional writes")
+  void twoStandbysWithoutConditionalWrites() {
+    stopCluster();
+    var last = stops().finalSegment().orElseThrow();
+    var before = new TreeMap<>(store.objects);
+    var overlaps = true;
+    for (var access = 1; overlaps; access++) {
+      store.objects = new TreeMap<>(before);
+      var untilOther = new AtomicInteger(access);
+      var hasOtherWon = new AtomicBoolean();
+      store.hook =
+          () -> {
+            if (untilOther.decrementAndGet() == 0) {
+              hasOtherWon.set(stops().promote(last, "other"));
+            }
+          };
+      var hasWon = stops().promote(last, "own");
+      overlaps = untilOther.get() <= 0;
+      store.hook = () -> {};
+
+      hasWon |= stops().promote(last, "own");
+      assertThat(hasWon && hasOtherWon.get()).as("both, at access %d", access).isFalse();
+    }
+  }
+
+  @Test
+  @DisplayName("a command that has lost against `ctl open` keeps a promotion that another one uses")
+  void sharedPromotion() {
+    var stop = stopCluster();
+    var last = stops().finalSegment().orElseThrow();
+    during(
+        "claimOf",
+        () -> {
+          assertThat(stops().promote(last, "own")).isTrue();
+          stops().resume(stop);
+        });
+
+    assertThat(stops().promote(last, "own")).isFalse();
+
+    assertThat(stops().promotion()).isPresent();
+  }
+
+  @Test
+  @DisplayName("a `ctl open` that comes after the fence does not stop the promotion")
+  void lateOpen() {
+    start(1);
+    var stop = stopCluster();
+    store.hook =
+        () -> {
+          if (isIn("freeze")) {
+            store.hook = () -> {};
+            stops().resume(stop);
+          }
+        };
+
+    assertThat(promote(/* isForced= */ false).losses()).isEmpty();
+    assertThat(stops().promotion()).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"manifest", "checksums", "segment-", ".final", "claims/"})
+  @DisplayName("a forced promotion shuts the former cluster out, whichever objects are corrupt")
+  void corruptArchive(String objects) {
+    var node = start(1);
+    var content = writeSegment();
+    work();
+    stopCluster();
+    assertThat(store.named(objects)).isNotEmpty();
+    store.named(objects).forEach(name -> store.objects.put(name, new byte[] {'?'}));
+
+    var decision = promote(/* isForced= */ true);
+
+    assertThat(stops().promotion()).isPresent();
+    assertThat(decision.isFormerShutOut()).isTrue();
+    node.assertHas(content);
+  }
+
+  @Test
+  @DisplayName("a forced promotion does not claim to shut anybody out through an empty location")
+  void emptyLocation() {
+    start(1);
+    store.objects = new TreeMap<>();
+
+    assertThat(promote(/* isForced= */ true).warnings())
+        .anyMatch(it -> it.contains("NOT shut out"));
+    assertThat(store.objects).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a read-only archive shuts nobody out, so the promotion must be forced, and warns")
   void readOnlyArchive() {
     start(1);
-    Consumer<Runnable> denied =
+    stopCluster();
+    store.upload =
         upload -> {
           throw store.failure("", new IOException("access denied"));
         };
-    stopCluster();
-    store.upload = denied;
+
     assertRefused(/* isForced= */ false, "can't be shut out");
 
-    assertThat(tryToPromote(/* isForced= */ true).isFormerShutOut()).isFalse();
+    assertThat(tryToPromote(/* isForced= */ true).warnings())
+        .anyMatch(
+            it -> it.contains("another standby") && it.contains("two clusters accept writes"));
+  }
+
+  @Test
+  @DisplayName("a node finds its corrupt copy of a machine group's snapshot, and copies it again")
+  void damagedLocalSnapshot() throws IOException {
+    var original = store.objects.get(storeMachines() + "locks.snapshot");
+    var node = start(1);
+    Files.write(localSnapshot(node), new byte[] {(byte) ~original[0]});
+
+    cluster.pass(Duration.ofMinutes(61));
+    work();
+
+    assertThat(localSnapshot(node)).hasBinaryContent(original);
+  }
+
+  private static Path localSnapshot(Node node) throws IOException {
+    try (var files = Files.walk(node.path())) {
+      return files.filter(it -> it.endsWith("locks.snapshot")).findFirst().orElseThrow();
+    }
   }
 
   @Test

@@ -211,6 +211,45 @@ class StandbyTest extends StandbyFixture {
     assertPromotesTo(content);
   }
 
+  private static void damageTables(Node node) {
+    node.files.allFiles().keySet().stream()
+        .filter(file -> file.toString().endsWith(".sst"))
+        .forEach(file -> node.files.flipBit(file, 3));
+  }
+
+  @Test
+  @DisplayName("a node finds a flipped bit in a table, and reports it until it has loaded again")
+  void scrub() {
+    var node = start(1);
+    damageTables(node);
+
+    cluster.pass(Duration.ofMinutes(61));
+    work();
+    assertThat(standby().problems(Optional.empty())).anyMatch(it -> it.contains("is damaged"));
+    cluster.pass(Duration.ofSeconds(10));
+    node.step();
+    assertThat(standby().problems(Optional.empty()))
+        .anyMatch(it -> it.contains("is loading") && it.contains("is damaged"));
+    workAfterMinute();
+
+    assertThat(standby().nodes().get(0).problem()).isEmpty();
+    assertPromotesTo(content());
+  }
+
+  @Test
+  @DisplayName("a table that was damaged after the last scrub is not promoted")
+  void damageBeforePromotion() {
+    var node = start(1);
+    damageTables(node);
+
+    promote(/* isForced= */ true);
+    assertThat(node.hasEnded).isFalse();
+    cluster.pass(MINUTE);
+    work();
+
+    node.assertHas(content());
+  }
+
   @Test
   @DisplayName("a node resumes after power cuts at any step, also with another number of groups")
   void powerCuts() {
