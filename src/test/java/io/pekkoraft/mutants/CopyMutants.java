@@ -10,7 +10,7 @@ final class CopyMutants {
   private static final String EXACT = "own: a copy has exactly the data of its source";
   private static final String RESUME = "own: a copy survives an election and a restart";
   private static final String BOUNDED = "own: a copy holds nothing for longer than it needs it";
-  private static final String COPY = "internal/store/transfer/Copy.java";
+  private static final String COPY = "internal/store/transfer/CheckpointDownload.java";
   private static final String HOLDER = "internal/store/transfer/CheckpointHolder.java";
   private static final String UNFINISHED = "internal/store/replica/UnfinishedCopy.java";
 

@@ -64,21 +64,24 @@ final class RegressionMutants {
             "a copy waits for the timeout of a request that a partition has swallowed",
             PROMPT_COPY,
             Story.COPY_AFTER_PARTITION,
-            edit("internal/store/transfer/Copy.java", "wasCutOff && awaitsReply()", "false")),
+            edit(
+                "internal/store/transfer/CheckpointDownload.java",
+                "wasCutOff && awaitsReply()",
+                "false")),
         mutant(
             "each lost request restarts a copy's wait for a source that is behind",
             PROMPT_COPY,
             Story.LOSSY_COPY_SOURCE,
             edit(
-                "internal/store/transfer/Copy.java",
-                "state = State.STANDING_BY;",
-                "state = State.STANDING_BY; failure = Optional.empty();")),
+                "internal/store/transfer/CheckpointDownload.java",
+                "on(Event.CAUGHT_UP);",
+                "on(Event.CAUGHT_UP); failure = Optional.empty();")),
         mutant(
             "a copy's wait for a silent source begins only after the first timeout",
             PROMPT_COPY,
             Story.SILENT_COPY_SOURCE,
             edit(
-                "internal/store/transfer/Copy.java",
+                "internal/store/transfer/CheckpointDownload.java",
                 "isSilent ? ReplyTimeout.MIN.toNanos() : 0",
                 "0")),
         mutant(
@@ -86,8 +89,8 @@ final class RegressionMutants {
             PROMPT_COPY,
             Story.SILENT_COPY_SOURCE,
             edit(
-                "internal/store/transfer/Copy.java",
-                "Collections.max(List.of(patience, RETRY_DELAY)).plus(POLL_INTERVAL)",
+                "internal/store/transfer/CheckpointDownload.java",
+                "remaining.plus(DownloadTimeout.RETRY_INTERVAL)",
                 "ReplyTimeout.MIN")),
         mutant(
             "each lost request doubles the timeout of a copy",

@@ -28,15 +28,15 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class Copies implements Job {
   private static final String RATE = "pekko-raft.event-store.copy-rate";
 
-  private final Copy.Setup setup;
-  private final Map<String, Copy> copies = new TreeMap<>();
+  private final CheckpointDownload.Setup setup;
+  private final Map<String, CheckpointDownload> copies = new TreeMap<>();
 
   /** For the peers, which can't wait for an answer. Only this job writes it. */
   private final Map<String, CopyProgress> published = new ConcurrentHashMap<>();
 
   private boolean hasStarted;
 
-  Copies(Copy.Setup setup) {
+  Copies(CheckpointDownload.Setup setup) {
     this.setup = setup;
   }
 
@@ -53,7 +53,7 @@ public final class Copies implements Job {
       Function<PeerId, Optional<Address>> nodeOf) {
     var clock = SystemClock.of(system);
     var throttle = new Throttle(rateOf(system), clock::nanoTime);
-    var job = new Copies(new Copy.Setup(store, checkpoints, nodeOf, throttle, clock));
+    var job = new Copies(new CheckpointDownload.Setup(store, checkpoints, nodeOf, throttle, clock));
     var actor = new JobActor<>(system, "raft-copies", job);
     store.copyWith(
         new Copier() {
@@ -80,14 +80,14 @@ public final class Copies implements Job {
   }
 
   /** See {@link Copier#request}. */
-  Copy request(Replica replica, PeerId leader, long batch) {
+  CheckpointDownload request(Replica replica, PeerId leader, long batch) {
     var copy = copyOf(replica);
     copy.request(leader, batch);
     return copy;
   }
 
-  private Copy copyOf(Replica replica) {
-    return copies.computeIfAbsent(replica.name(), name -> new Copy(replica, setup));
+  private CheckpointDownload copyOf(Replica replica) {
+    return copies.computeIfAbsent(replica.name(), name -> new CheckpointDownload(replica, setup));
   }
 
   /** Thread-safe. */

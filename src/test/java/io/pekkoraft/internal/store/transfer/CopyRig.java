@@ -109,7 +109,9 @@ final class CopyRig {
       var holder = new CheckpointHolder(store, leases::extend);
       service = new CheckpointService(network.join(peer, this), Runnable::run, Optional.of(holder));
       var throttle = new Throttle(RATE, clock::nanoTime);
-      copies = new Copies(new Copy.Setup(store, service, TestNetwork::nodeOf, throttle, clock));
+      copies =
+          new Copies(
+              new CheckpointDownload.Setup(store, service, TestNetwork::nodeOf, throttle, clock));
     }
 
     @Override
@@ -230,7 +232,7 @@ final class CopyRig {
     stepUntil(() -> receiver.lastBatch() >= leader.log.size() && progress().isEmpty());
     assertThat(receiver.replica().position()).isEqualTo(leader.replica().position());
     assertThat(receiver.digest()).isEqualTo(leader.digest());
-    idle(Copy.LINGER.plus(TICK));
+    idle(DownloadTimeout.MIN.plus(TICK));
     assertThat(receiver.replica().unfinishedCopy()).isEmpty();
     assertThat(leader.replica().checkpointIds()).isEmpty();
     assertThat(leader.replica().retainedBytes()).isZero();

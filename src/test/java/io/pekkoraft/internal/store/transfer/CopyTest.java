@@ -105,7 +105,7 @@ class CopyTest {
     rig.leader = rig.second;
     rig.commit(rig.put(1, 10));
     rig.first.isReachable = false;
-    rig.stepFor(Copy.MIN_PATIENCE.minusSeconds(1));
+    rig.stepFor(DownloadTimeout.MIN.minusSeconds(1));
     cutPower(rig.first);
     rig.first.isReachable = true;
     rig.finish();
@@ -120,7 +120,7 @@ class CopyTest {
     rig.copyHalf();
     rig.first.swallowsRequests = true;
     rig.stepFor(Duration.ofSeconds(1));
-    rig.idle(Copy.SILENCE.multipliedBy(2));
+    rig.idle(ReplyTimeout.SILENCE.multipliedBy(2));
     rig.first.swallowsRequests = false;
     rig.finish();
     assertThat(rig.network.checkpoints()).isOne();
@@ -146,7 +146,7 @@ class CopyTest {
   void sourceIsLost() {
     rig.copyHalf();
     rig.first.isReachable = false;
-    rig.stepFor(Copy.MIN_PATIENCE.plusSeconds(2));
+    rig.stepFor(DownloadTimeout.MIN.plusSeconds(2));
     assertThat(rig.problem().orElseThrow()).contains("no connection to first");
     rig.leader = rig.second;
     rig.finish();
@@ -174,7 +174,7 @@ class CopyTest {
     rig.stepUntil(() -> rig.receiver.lastBatch() > 0);
 
     for (var loss = 0; loss < 4; loss++) {
-      rig.stepFor(Copy.MIN_PATIENCE.dividedBy(2));
+      rig.stepFor(DownloadTimeout.MIN.dividedBy(2));
       rig.first.isReachable = false;
       rig.stepFor(CopyRig.TICK.multipliedBy(2));
       rig.first.isReachable = true;
@@ -196,7 +196,7 @@ class CopyTest {
     rig.stepUntil(() -> rig.network.checkpoints() == 2);
 
     assertThat(rig.time().minus(silentSince))
-        .isBetween(Copy.MIN_PATIENCE, Copy.MIN_PATIENCE.plusSeconds(1));
+        .isBetween(DownloadTimeout.MIN, DownloadTimeout.MIN.plusSeconds(1));
     rig.finish();
   }
 
@@ -204,7 +204,7 @@ class CopyTest {
   @DisplayName("a copy that has caught up needs no files for a newer snapshot")
   void newerSnapshot() {
     rig.stepUntil(() -> rig.receiver.lastBatch() > 0 && rig.progress().isEmpty());
-    rig.idle(Copy.LINGER.minusSeconds(1));
+    rig.idle(DownloadTimeout.MIN.minusSeconds(1));
     rig.commit(rig.put(1, 10));
     rig.finish();
     assertThat(rig.network.checkpoints()).isOne();
@@ -391,7 +391,8 @@ class CopyTest {
 
     rig.commit(delete(1, Instant.EPOCH));
     rig.first.store.reclaimSpace();
-    rig.idle(Copy.SPACE_RECHECK);
+
+    rig.idle(DownloadTimeout.MAX.minusSeconds(1));
 
     rig.finish();
   }
@@ -441,7 +442,7 @@ class CopyTest {
     rig.receiver.copies.request(other, rig.second.peer, 1);
     rig.copyHalf();
     rig.first.isReachable = false;
-    rig.stepFor(Copy.MIN_PATIENCE.minusSeconds(1));
+    rig.stepFor(DownloadTimeout.MIN.minusSeconds(1));
     assertThat(rig.network.checkpoints()).isOne();
     assertThat(rig.receiver.copies.progressOf(other).orElseThrow().problem()).isEmpty();
     rig.stepUntil(() -> other.stored().lastBatch() == 1);

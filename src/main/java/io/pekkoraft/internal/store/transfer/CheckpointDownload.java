@@ -14,9 +14,8 @@ import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.replica.Replica;
 import io.pekkoraft.internal.store.transfer.CheckpointHolder.Open;
 import io.pekkoraft.internal.store.transfer.CheckpointService.RemoteCheckpoint;
+import io.pekkoraft.internal.store.transfer.DownloadState.Event;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -26,53 +25,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fills a replica whose data is older than the log that its leader still has.
+ * Copies a replica from another node, because its own data is older than the log that its leader
+ * still has.
  *
  * <p>A large replica takes an hour, in which the group may write tens of GB and change its leader.
- * No two replicas have the same files, so the copy keeps one <em>source</em>, whether or not that
- * leads. It fetches the files of a checkpoint, switches the replica to them, and then pulls the
- * batches that the source has retained since. Example: the checkpoint has batch 900. After the
- * switch, the leader offers its snapshot of batch 5 000. When the copy has pulled that many, the
- * peer installs the snapshot, and goes on with the log.
+ * No two replicas have the same files, so the download keeps one <em>source</em>, whether or not
+ * that peer leads. It fetches the files of a checkpoint, switches the replica to them, and then
+ * pulls the batches that the source has retained since. Example: the checkpoint has batch 900.
+ * After the switch, the leader offers its snapshot of batch 5 000. When the download has pulled
+ * that many, the peer installs the snapshot, and goes on with the log.
  *
- * <p>After any failure, the copy opens its checkpoint again, and continues from what is on the
- * disk, exactly as it does after a restart. Only {@link Copies} calls it.
+ * <p>After any failure, the download opens its checkpoint again, and continues from what is on the
+ * disk, exactly as it does after a restart. {@link DownloadState} has the states and transitions,
+ * and {@link DownloadTimeout} has the rule for all waits. Only {@link Copies} calls this class.
  */
-final class Copy {
-  /** The copy ends when its peer has not needed it for this long. */
-  static final Duration LINGER = Duration.ofSeconds(5);
-
-  /**
-   * The shortest wait for a source that fails. A longer failure is a problem, and ends the turn.
-   */
-  static final Duration MIN_PATIENCE = Duration.ofSeconds(5);
-
-  static final Duration SPACE_RECHECK = Duration.ofMinutes(5);
-
-  /** The copy waits for a source about as long as it would take to fetch its files again. */
-  private static final long BYTES_PER_SECOND_OF_PATIENCE = 32 << 20;
-
-  /** If the leader's offers pause for longer, this node was probably cut off. */
-  static final Duration SILENCE = Duration.ofSeconds(2);
-
-  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+final class CheckpointDownload {
   private static final int PAGE_BYTES = 512 << 10;
   private static final long MIB = 1 << 20;
-  private static final Logger LOG = LoggerFactory.getLogger(Copy.class);
+  private static final Logger LOG = LoggerFactory.getLogger(CheckpointDownload.class);
 
-  private enum State {
-    /** For a request, for its turn, for disk space, or after a failure. */
-    WAITING,
-    OPENING,
-    FETCHING,
-    /** Pulls batches until the source has no more. */
-    CATCHING_UP,
-    /** Pulls only the batches that a snapshot needs. The next leader may offer a newer one. */
-    STANDING_BY
-  }
-
-  /** What all copies of a node share. */
+  /** What all downloads of a node share. */
   record Setup(
       NodeStore store,
       CheckpointService checkpoints,
@@ -83,24 +55,20 @@ final class Copy {
   /** The peer needs at least {@code batch}. */
   private record Request(PeerId leader, long batch) {}
 
-  /** The first failure since the copy last advanced, with the reason of the latest one. */
+  /** The first failure since the download last advanced, with the reason of the latest one. */
   private record Failure(long sinceNanos, String reason) {}
 
-  /** The last attempt has found that the disk lacks space. */
   private record Shortage(long sinceNanos, long requiredBytes) {}
 
   private record Pull(BatchPosition after, CompletableFuture<Backlog.Page> page) {}
 
   private final Replica replica;
   private final Setup setup;
-  private final ReplyTimeout timeout;
-  private State state = State.WAITING;
+  private final ReplyTimeout replyTimeout;
+  private DownloadState state = DownloadState.QUEUED;
   private Optional<Request> request = Optional.empty();
   private long requestedNanos;
-  private long requestIntervalNanos;
   private long pauseEndNanos;
-  private boolean hasTurn;
-
   private Optional<Failure> failure = Optional.empty();
 
   /** The checkpoint that was opened last, also before a restart. */
@@ -112,19 +80,30 @@ final class Copy {
   /** What another source would have to send again. After a restart, all of it is assumed. */
   private long bytesAtStake;
 
-  private Optional<Shortage> shortage = Optional.empty();
-
-  // What the states OPENING, FETCHING and CATCHING_UP wait for.
+  /** Valid in the state {@code OPENING}. */
   private CompletableFuture<RemoteCheckpoint> opening;
+
+  /** Valid in the state {@code FETCHING}. */
   private FileFetcher files;
+
+  /** Valid in the state {@code WAITING_FOR_SPACE}. */
+  private Shortage shortage;
+
+  /** The pending request for batches, in the states {@code CATCHING_UP} and {@code STANDING_BY}. */
   private Optional<Pull> pull = Optional.empty();
 
-  Copy(Replica replica, Setup setup) {
+  CheckpointDownload(Replica replica, Setup setup) {
     this.replica = replica;
     this.setup = setup;
-    this.timeout = new ReplyTimeout(setup.clock());
+    this.replyTimeout = new ReplyTimeout(setup.clock());
     this.requestedNanos = now();
     this.pauseEndNanos = now();
+  }
+
+  /** The only place that changes the state. */
+  private void on(Event event) {
+    state = state.after(event);
+    pull = Optional.empty();
   }
 
   private long now() {
@@ -135,50 +114,50 @@ final class Copy {
     return now() - sinceNanos > duration.toNanos();
   }
 
+  /** The peer calls this for each snapshot that a leader offers. */
   void request(PeerId leader, long batch) {
-    // Offers that are always far apart must not interrupt a slow source again and again.
-    var interval = now() - requestedNanos;
-    var wasCutOff = interval > Math.max(SILENCE.toNanos(), 2 * requestIntervalNanos);
+    var wasCutOff = replyTimeout.endsSilence(Duration.ofNanos(now() - requestedNanos));
     if (wasCutOff && awaitsReply()) {
-      // The partition has probably swallowed the request, and its timeout can be a minute.
-      state = State.WAITING;
-      pull = Optional.empty();
+      on(Event.INTERRUPTED);
+    } else if (state == DownloadState.STANDING_BY) {
+      pauseEndNanos = now(); // A source that was slightly behind has probably caught up.
     }
     request = Optional.of(new Request(leader, batch));
     requestedNanos = now();
-    requestIntervalNanos = interval;
   }
 
   private boolean awaitsReply() {
     return switch (state) {
-      case WAITING -> false;
+      case QUEUED, RETRYING, WAITING_FOR_SPACE -> false;
       case OPENING -> !opening.isDone();
       case FETCHING -> files.awaitsPiece();
       case CATCHING_UP, STANDING_BY -> pull.filter(it -> !it.page().isDone()).isPresent();
     };
   }
 
-  /** Whether the other copies have to wait for this one. */
+  /** Whether the other downloads have to wait for this one. */
   boolean isBusy() {
-    return hasTurn && !hasFailedFor(MIN_PATIENCE);
+    return state.hasTurn() && problem().isEmpty();
   }
 
-  private boolean hasFailedFor(Duration duration) {
-    return failure.filter(it -> hasPassed(duration, it.sinceNanos())).isPresent();
+  /** The reason of a failure that has outlasted the shortest timeout. */
+  private Optional<String> problem() {
+    return failure
+        .filter(it -> hasPassed(DownloadTimeout.MIN, it.sinceNanos()))
+        .map(Failure::reason);
   }
 
-  /** Empty when the copy has caught up with its source, or is not wanted. */
+  /** Empty when the download has caught up with its source, or is not wanted. */
   Optional<CopyProgress> progress() {
-    if (state == State.STANDING_BY || request.isEmpty()) {
+    if (state == DownloadState.STANDING_BY || request.isEmpty()) {
       return Optional.empty();
     }
     var totalBytes = source.map(it -> it.manifest().bytes()).orElse(0L);
-    var problem = failure.filter(it -> hasFailedFor(MIN_PATIENCE)).map(Failure::reason);
-    return Optional.of(new CopyProgress(copiedBytes, totalBytes, problem));
+    return Optional.of(new CopyProgress(copiedBytes, totalBytes, problem()));
   }
 
   /**
-   * @param isTurnFree whether no other copy is busy
+   * @param isTurnFree whether no other download is busy
    */
   Next step(boolean isTurnFree) {
     try {
@@ -187,22 +166,21 @@ final class Copy {
         replica.unfinishedCopy().ifPresent(this::resume);
       }
       if (isSuperfluous(position)) {
-        source.ifPresent(RemoteCheckpoint::close);
-        replica.discardCopy();
+        abandonSource();
         return Next.END;
       }
       if (position.isEmpty() || request.isEmpty()) {
-        state = State.WAITING;
-        hasTurn = false;
-        return Next.after(LINGER);
+        on(Event.NOT_REQUESTED);
+        return Next.after(DownloadTimeout.MIN);
       }
       if (pauseEndNanos - now() > 0) {
         return Next.after(Duration.ofNanos(pauseEndNanos - now()));
       }
       return switch (state) {
-        case WAITING -> open(isTurnFree);
+        case QUEUED, RETRYING -> open(isTurnFree);
         case OPENING -> begin(position.get());
         case FETCHING -> fetch();
+        case WAITING_FOR_SPACE -> awaitSpace();
         case CATCHING_UP, STANDING_BY -> pullBatches(position.get());
       };
     } catch (RuntimeException e) {
@@ -224,7 +202,7 @@ final class Copy {
       return true; // The replica was removed, or there is nothing to resume.
     }
     var isSatisfied = position.filter(this::satisfiesRequest).isPresent();
-    return hasPassed(isSatisfied ? LINGER : CheckpointLeases.LONG, requestedNanos);
+    return hasPassed(isSatisfied ? DownloadTimeout.MIN : DownloadTimeout.MAX, requestedNanos);
   }
 
   private boolean satisfiesRequest(BatchPosition position) {
@@ -239,16 +217,12 @@ final class Copy {
   // Opening a checkpoint.
 
   private Next open(boolean isTurnFree) {
-    if (waitsForSpace()) {
-      return Next.after(RETRY_DELAY);
-    }
     if (!isBusy() && !isTurnFree) {
-      hasTurn = false;
+      on(Event.TURN_REFUSED);
       failure = Optional.empty();
-      return Next.after(RETRY_DELAY);
+      return Next.after(DownloadTimeout.RETRY_INTERVAL);
     }
-    hasTurn = true;
-    state = State.OPENING;
+    on(Event.TURN_GRANTED);
     var leader = request.orElseThrow().leader();
     // An erasure discards an unfinished copy that has deleted data, so its checkpoint has too.
     var earlier = replica.unfinishedCopy();
@@ -258,44 +232,39 @@ final class Copy {
       var former = earlier.get().peer();
       opening = openAt(former, Optional.of(earlier.get().id()));
       if (failure.isPresent() && !former.equals(leader)) {
-        opening = orAtLeaderAfter(patienceLeft(), opening, leader);
+        opening = orAtLeaderAfterTimeout(opening, leader);
       }
     }
     return Next.when(opening);
   }
 
-  /** The group may have no quorum without this copy, so no request may outlast its patience. */
-  private CompletableFuture<RemoteCheckpoint> orAtLeaderAfter(
-      Duration patience, CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {
-    var endNanos = now() + patience.toNanos();
+  /**
+   * Turns to the leader if the former source is still failing when its timeout expires. The group
+   * may have no quorum without this download, so a request may outlast that timeout by only one
+   * retry interval.
+   */
+  private CompletableFuture<RemoteCheckpoint> orAtLeaderAfterTimeout(
+      CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {
+    var deadlineNanos = sourceDeadlineNanos();
+    var remaining = Duration.ofNanos(Math.max(0, deadlineNanos - now()));
     return setup
         .clock()
-        .orTimeout(atFormer, Collections.max(List.of(patience, RETRY_DELAY)).plus(POLL_INTERVAL))
+        .orTimeout(atFormer, remaining.plus(DownloadTimeout.RETRY_INTERVAL))
         .exceptionallyCompose(
             failed ->
-                now() - endNanos > 0
+                now() - deadlineNanos > 0
                     ? openAt(leader, Optional.empty())
                     : CompletableFuture.failedFuture(failed));
   }
 
-  /** It tries again from time to time, because deletions may have made the source smaller. */
-  private boolean waitsForSpace() {
-    return shortage
-        .filter(it -> setup.store().spareBytes() < it.requiredBytes())
-        .filter(it -> !hasPassed(SPACE_RECHECK, it.sinceNanos()))
-        .isPresent();
-  }
-
   private CompletableFuture<RemoteCheckpoint> openAt(PeerId peer, Optional<Long> earlier) {
     var open = new Open(replica.group(), peer, Purpose.COPY, earlier);
-    return setup.checkpoints().open(open, setup.nodeOf().apply(peer), timeout);
+    return setup.checkpoints().open(open, setup.nodeOf().apply(peer), replyTimeout);
   }
 
-  /** How much longer it waits for a source that has failed; negative if it has waited enough. */
-  private Duration patienceLeft() {
-    var seconds =
-        Math.min(bytesAtStake / BYTES_PER_SECOND_OF_PATIENCE, CheckpointLeases.LONG.toSeconds());
-    return MIN_PATIENCE.plusSeconds(seconds).minusNanos(now() - failure.orElseThrow().sinceNanos());
+  /** The time at which the download gives up a source that keeps failing. */
+  private long sourceDeadlineNanos() {
+    return failure.orElseThrow().sinceNanos() + DownloadTimeout.of(bytesAtStake).toNanos();
   }
 
   private Next begin(BatchPosition own) {
@@ -321,15 +290,15 @@ final class Copy {
     }
     if (manifest.position().batch() <= own.batch()) {
       copiedBytes = manifest.bytes();
-      state = State.CATCHING_UP;
+      on(Event.FILES_PRESENT);
     } else {
       files = new FileFetcher(opened, replica.beginCopy(manifest));
-      state = State.FETCHING;
+      on(Event.FILES_MISSING);
     }
     return Next.NOW;
   }
 
-  /** The next attempt asks the leader. */
+  /** Closes the checkpoint, and deletes the unfinished files. A further attempt asks the leader. */
   private void abandonSource() {
     source.ifPresent(RemoteCheckpoint::close);
     replica.discardCopy();
@@ -340,10 +309,13 @@ final class Copy {
   private Next fetch() {
     if (files.isComplete()) {
       replica.switchToCopy();
-      state = State.CATCHING_UP;
+      on(Event.FILES_PRESENT);
       return Next.NOW;
     }
-    requireSpace(files.missingBytes());
+    var lackingBytes = files.missingBytes() - setup.store().spareBytes();
+    if (lackingBytes > 0) {
+      return stopForSpace(lackingBytes);
+    }
     var piece = files.nextPiece();
     if (!piece.isDone()) {
       return Next.when(piece);
@@ -359,27 +331,35 @@ final class Copy {
   }
 
   /** The source must not retain its writes until an operator has enlarged this disk. */
-  private void requireSpace(long bytes) {
-    var lacking = bytes - setup.store().spareBytes();
-    shortage = Optional.empty();
-    if (lacking > 0) {
-      shortage = Optional.of(new Shortage(now(), bytes));
-      source.ifPresent(RemoteCheckpoint::close);
-      throw new IllegalStateException(
-          "the disk lacks "
-              + lacking
-              + " bytes for the copy, besides pekko-raft.event-store.min-free-space. Enlarge the"
-              + " disk");
+  private Next stopForSpace(long lackingBytes) {
+    source.ifPresent(RemoteCheckpoint::close);
+    shortage = new Shortage(now(), files.missingBytes());
+    reportFailure(
+        "the disk lacks "
+            + lackingBytes
+            + " bytes for the copy, besides pekko-raft.event-store.min-free-space. Enlarge the"
+            + " disk",
+        now());
+    on(Event.DISK_TOO_SMALL);
+    return pause(DownloadTimeout.RETRY_INTERVAL);
+  }
+
+  private Next awaitSpace() {
+    if (setup.store().spareBytes() < shortage.requiredBytes()
+        && !hasPassed(DownloadTimeout.MAX, shortage.sinceNanos())) {
+      return Next.after(DownloadTimeout.RETRY_INTERVAL);
     }
+    on(Event.SPACE_LIKELY);
+    return Next.NOW;
   }
 
   // Pulling the later batches.
 
   private Next pullBatches(BatchPosition own) {
-    if (state == State.STANDING_BY && satisfiesRequest(own)) {
+    if (state == DownloadState.STANDING_BY && satisfiesRequest(own)) {
       failure = Optional.empty();
       pull = Optional.empty();
-      return Next.after(LINGER);
+      return Next.after(DownloadTimeout.MIN);
     }
     if (pull.isEmpty()) {
       pull = Optional.of(new Pull(own, source.orElseThrow().batchesAfter(own, PAGE_BYTES)));
@@ -390,10 +370,9 @@ final class Copy {
     }
     pull = Optional.empty();
     var page = current.page().join();
-    if (state == State.CATCHING_UP && CheckpointHolder.bytesOf(page) < PAGE_BYTES / 2) {
+    if (state == DownloadState.CATCHING_UP && CheckpointHolder.bytesOf(page) < PAGE_BYTES / 2) {
       LOG.info("Replica {} has caught up with the source of its copy.", replica.name());
-      state = State.STANDING_BY;
-      hasTurn = false;
+      on(Event.CAUGHT_UP);
     }
     if (page.batches().isEmpty()) {
       return satisfiesRequest(own) ? Next.NOW : awaitSource();
@@ -407,30 +386,32 @@ final class Copy {
   private Next awaitSource() {
     noteFailure(
         "its source has not applied the batches that the leader's snapshot includes", now());
-    if (patienceLeft().isNegative()) {
+    if (now() - sourceDeadlineNanos() > 0) {
       abandonSource();
-      state = State.WAITING;
+      on(Event.INTERRUPTED);
     }
-    return pause(POLL_INTERVAL);
+    return pause(DownloadTimeout.RETRY_INTERVAL);
   }
 
   // Failures.
 
   private Next retryAfter(RuntimeException cause) {
     if (request.isEmpty()) {
-      return Next.after(LINGER); // The disk has failed, which the peer reports.
+      return Next.after(DownloadTimeout.MIN); // The disk has failed, which the peer reports.
     }
-    var reason = "its copy of the data stands still: " + Causes.reasonOf(cause);
+    // A source that has not answered in time has been silent for a while already.
+    var isSilent = Causes.unwrapped(cause) instanceof TimeoutException;
+    reportFailure(Causes.reasonOf(cause), now() - (isSilent ? ReplyTimeout.MIN.toNanos() : 0));
+    on(Event.INTERRUPTED);
+    return pause(DownloadTimeout.RETRY_INTERVAL);
+  }
+
+  private void reportFailure(String cause, long sinceNanos) {
+    var reason = "its copy of the data stands still: " + cause;
     if (failure.isEmpty()) {
       LOG.warn("Replica {} tries again, because {}", replica.name(), reason);
     }
-
-    // A source that has not answered in time has been silent for a while already.
-    var isSilent = Causes.unwrapped(cause) instanceof TimeoutException;
-    noteFailure(reason, now() - (isSilent ? ReplyTimeout.MIN.toNanos() : 0));
-    state = State.WAITING;
-    pull = Optional.empty();
-    return pause(RETRY_DELAY);
+    noteFailure(reason, sinceNanos);
   }
 
   private void noteFailure(String reason, long sinceNanos) {
