@@ -86,7 +86,7 @@ final class CopyMutants {
             Story.COPIES,
             edit(
                 "internal/store/transfer/CheckpointLeases.java",
-                "clock.nanoTime() - expiryNanos.get(handle) > 0",
+                "clock.nanoTime() - leases.get(handle).expiryNanos() > 0",
                 "false")));
   }
 }

@@ -175,6 +175,8 @@ enum Story implements LongFunction<String> {
   LATE_COPY(1, UpkeepStories::lateCopy),
   MOVED_REPLICA(1, UpkeepStories::movedReplica),
   REQUEST_AND_COPY(1, UpkeepStories::requestAndCopy),
+  REQUEST_AND_ABANDONED_CHECKPOINT(1, UpkeepStories::requestAndAbandonedCheckpoint),
+  REQUEST_AND_ABANDONED_COPY(1, UpkeepStories::requestAndAbandonedCopy),
   LONG_PAUSE(2, LedgerStories::longPause),
   ENTITY_REPAIR(1, new UnitTests("store.schema.RepairRulesTest")),
   FEEDS(1, new UnitTests("store.schema.FeedScanTest")),

@@ -90,7 +90,7 @@ final class UpkeepMutants {
             "an erasure leaves the checkpoints that were made while it ran",
             DEADLINE,
             Story.ERASED_CHECKPOINTS,
-            edit(PASS, "checkpoints.add(new OldCheckpoint(replica, id))", "{}")),
+            edit(PASS, "checkpoints.addAll(OldCheckpoint.allOf(node, replica));", "")),
         mutant(
             "an erasure does not wait for older views",
             DEADLINE,
@@ -101,6 +101,19 @@ final class UpkeepMutants {
             DEADLINE,
             Story.ABANDONED_COPY,
             edit(REPLICA_PASS, "node.schedule().isStalled(lastCopyProgress, node.now())", "false")),
+        mutant(
+            "a requested erasure waits for the lease of an abandoned checkpoint",
+            DEADLINE,
+            Story.REQUEST_AND_ABANDONED_CHECKPOINT,
+            edit(
+                "internal/ops/erasure/OldCheckpoint.java",
+                "patience.endsStalledCopies()",
+                "false")),
+        mutant(
+            "a requested erasure waits for a stalled copy",
+            DEADLINE,
+            Story.REQUEST_AND_ABANDONED_COPY,
+            edit(REPLICA_PASS, "patience.endsStalledCopies()", "patience == Patience.NONE")),
         mutant(
             "an erasure leaves a copy that has no bytes yet",
             DEADLINE,

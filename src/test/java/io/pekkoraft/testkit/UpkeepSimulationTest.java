@@ -67,6 +67,18 @@ class UpkeepSimulationTest {
   }
 
   @Test
+  @DisplayName("a requested erasure does not wait for the lease of an abandoned checkpoint")
+  void requestAndAbandonedCheckpoint() {
+    UpkeepStories.requestAndAbandonedCheckpoint(1);
+  }
+
+  @Test
+  @DisplayName("a requested erasure says how long it waits for a stalled copy, and then deletes it")
+  void requestAndAbandonedCopy() {
+    UpkeepStories.requestAndAbandonedCopy(1);
+  }
+
+  @Test
   @DisplayName("replicas that are at different batches are all found sound")
   void busyScrub() {
     UpkeepStories.busyScrub(1);

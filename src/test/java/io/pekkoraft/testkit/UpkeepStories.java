@@ -16,6 +16,8 @@ import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /** Stories of the scrub and the erasure on simulated hosts: see {@link UpkeepLoad}. */
@@ -196,29 +198,95 @@ public final class UpkeepStories {
         });
   }
 
+  /** The reader of a checkpoint has lost its disk, and an operator requests an erasure later. */
+  public static void requestAndAbandonedCheckpoint(long seed) {
+    UpkeepLoad.run(
+        seed,
+        3,
+        load -> {
+          var secret = load.writeToTables();
+          load.change(load.hosts.host(1), it -> it.createCheckpoint(Purpose.COPY));
+
+          load.writeToTables(); // The checkpoint retains this write.
+
+          var activities = eraseOnRequest(load, secret);
+
+          assertThat(activities)
+              .anyMatch(it -> it.contains("until that node has read nothing for 2 s"))
+              .noneMatch(it -> it.contains("archive"));
+        });
+  }
+
+  /** A host has the files of a copy that it no longer needs, and an erasure is requested. */
+  public static void requestAndAbandonedCopy(long seed) {
+    UpkeepLoad.run(
+        seed,
+        3,
+        load -> {
+          var secret = load.writeToTables();
+          abandonCopy(load, secret);
+
+          var activities = eraseOnRequest(load, secret);
+
+          assertThat(activities).anyMatch(it -> it.contains("no data has arrived for 2 s"));
+        });
+  }
+
+  /**
+   * Deletes the secret, and requires that a requested erasure ends long before the deadline would
+   * end it. Returns what the nodes have reported meanwhile.
+   */
+  private static Set<String> eraseOnRequest(UpkeepLoad load, UpkeepLoad.Secret secret) {
+    load.delete(secret);
+    var asked = load.hosts.host(1);
+    var erasure = Node.get(asked.process().system()).maintenance().erasure();
+    var request = ErasureRequest.ofAll();
+    var began = load.hosts.time();
+    var activities = new TreeSet<String>();
+
+    load.await(asked.request(() -> erasure.begin(request)));
+    load.awaitSlowly(
+        "all have erased",
+        () -> {
+          var report = load.await(asked.request(() -> erasure.progress(request)));
+          report.erasing().forEach(node -> activities.add(node.toString()));
+          return report.remaining().isEmpty();
+        });
+
+    assertThat(load.hosts.time().minus(began))
+        .as("the time of an erasure that has reported %s", activities)
+        .isLessThan(ERASE_WITHIN.dividedBy(2));
+    load.holders().forEach(it -> assertThat(load.oracle.placesWith(secret.text(), it)).isEmpty());
+    return activities;
+  }
+
   /** A host has the files of a copy that does not go on. */
   public static void abandonedCopy(long seed) {
     UpkeepLoad.run(
         seed,
         3,
         load -> {
-          var source = load.hosts.host(1);
-          var receiver = load.hosts.host(2);
           var secret = load.writeToTables();
-          var checkpoint = load.read(source, it -> it.createCheckpoint(Purpose.COPY));
-          var copy = load.read(receiver, it -> it.beginCopy(checkpoint));
-          for (var file : checkpoint.files()) {
-            var content =
-                load.read(
-                    source, it -> it.readCheckpoint(checkpoint.id(), file.name(), 0, 1 << 20));
-            load.change(receiver, replica -> copy.receive(file).append(content));
-          }
-          load.change(source, it -> it.deleteCheckpoint(checkpoint.id()));
-          assertThat(load.oracle.placesWith(secret.text(), receiver))
-              .anyMatch(it -> it.contains("/copy/"));
+          abandonCopy(load, secret);
+
           load.delete(secret);
           load.oracle.runPastDeadline();
         });
+  }
+
+  private static void abandonCopy(UpkeepLoad load, UpkeepLoad.Secret secret) {
+    var source = load.hosts.host(1);
+    var receiver = load.hosts.host(2);
+    var checkpoint = load.read(source, it -> it.createCheckpoint(Purpose.COPY));
+    var copy = load.read(receiver, it -> it.beginCopy(checkpoint));
+    for (var file : checkpoint.files()) {
+      var content =
+          load.read(source, it -> it.readCheckpoint(checkpoint.id(), file.name(), 0, 1 << 20));
+      load.change(receiver, replica -> copy.receive(file).append(content));
+    }
+    load.change(source, it -> it.deleteCheckpoint(checkpoint.id()));
+    assertThat(load.oracle.placesWith(secret.text(), receiver))
+        .anyMatch(it -> it.contains("/copy/"));
   }
 
   /** A copy has had no bytes when the pass begins, and gets them after its end. */

@@ -58,7 +58,13 @@ public final class StoreMaintenance {
     var withFiles = store.replicas().filter(NodeStore::hasFiles);
     var ownErasure = Erasure.get(system);
     withFiles.ifPresent(
-        own -> ownErasure.start(own, client, store.scrub().orElseThrow(), scratch.orElseThrow()));
+        own ->
+            ownErasure.start(
+                own,
+                client,
+                store.scrub().orElseThrow(),
+                store.checkpoints(),
+                scratch.orElseThrow()));
     this.erasure = new ClusterErasure(placement, withFiles.map(own -> ownErasure));
     this.outvotedFiles =
         new OutvotedFiles(

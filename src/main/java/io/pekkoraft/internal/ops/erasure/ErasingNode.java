@@ -6,6 +6,7 @@ import io.pekkoraft.internal.recovery.backup.ScratchSpace;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.Scrub;
+import io.pekkoraft.internal.store.transfer.CheckpointService;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -21,6 +22,7 @@ record ErasingNode(
     NodeStore store,
     EventClient client,
     Scrub scrub,
+    CheckpointService checkpoints,
     ScratchSpace scratch,
     ErasureSchedule schedule,
     Runnable wake) {

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.recovery.backup.ScratchSpace;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.Scrub;
+import io.pekkoraft.internal.store.transfer.CheckpointService;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -49,8 +50,14 @@ public final class Erasure implements Extension {
   }
 
   /** Call it once, on a node whose event store has files. */
-  public void start(NodeStore store, EventClient client, Scrub scrub, ScratchSpace scratch) {
-    var node = new ErasingNode(system, store, client, scrub, scratch, schedule, this::wake);
+  public void start(
+      NodeStore store,
+      EventClient client,
+      Scrub scrub,
+      CheckpointService checkpoints,
+      ScratchSpace scratch) {
+    var node =
+        new ErasingNode(system, store, client, scrub, checkpoints, scratch, schedule, this::wake);
     var job = new ErasureJob(node);
     started = Optional.of(new Started(job, new JobActor<>(system, "raft-erasure", job)));
   }

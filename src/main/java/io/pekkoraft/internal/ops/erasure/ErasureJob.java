@@ -168,7 +168,7 @@ final class ErasureJob implements Job {
       return Next.NOW;
     } else if (next.equals(Next.IDLE)) {
       var longest = Collections.min(List.of(MAX_PAUSE, schedule.checkInterval()));
-      return waitBecause(current.pass().activity(), longest);
+      return waitBecause(current.pass().activity(patience), longest);
     } else if (next.equals(Next.NOW)) {
       pause = MIN_PAUSE;
     }

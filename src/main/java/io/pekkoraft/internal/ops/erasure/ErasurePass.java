@@ -4,7 +4,6 @@ import io.pekkoraft.internal.core.common.util.Job.Next;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.internal.ops.erasure.ErasureSchedule.Patience;
 import io.pekkoraft.internal.store.replica.Checkpoint;
-import io.pekkoraft.internal.store.replica.Replica;
 import io.pekkoraft.internal.store.replica.StoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,8 +50,7 @@ final class ErasurePass {
      * A checkpoint has links to the files that RocksDB has replaced, and the scratch space has a
      * copy of an earlier checkpoint.
      */
-    ENDING_CHECKPOINTS(
-        "It waits for a backup, a read of the archive, or a copy to another node to end."),
+    ENDING_CHECKPOINTS("It waits for a read of the archive to end."),
 
     EMPTYING_QUARANTINE("It waits for its damaged replicas to be refilled.");
 
@@ -76,8 +74,6 @@ final class ErasurePass {
 
   /** What the state has begun, and waits for. */
   private Optional<CompletableFuture<?>> awaited = Optional.empty();
-
-  private record OldCheckpoint(Replica replica, long id) {}
 
   ErasurePass(ErasingNode node) {
     this.node = node;
@@ -106,11 +102,12 @@ final class ErasurePass {
   }
 
   /** A sentence for the operator that says what the pass does or waits for. */
-  String activity() {
+  String activity(Patience patience) {
     return replicas.values().stream()
         .filter(it -> !it.isDone())
-        .map(ReplicaPass::activity)
+        .map(it -> it.activity(patience))
         .findFirst()
+        .or(() -> checkpoints.stream().findFirst().map(it -> it.activity(patience)))
         .orElse(state.activity);
   }
 
@@ -207,33 +204,22 @@ final class ErasurePass {
     var sound = new ArrayList<>(node.store().replicas());
     sound.removeAll(failing.map(LocalPeer::replica).toList());
     for (var replica : sound) {
-      replica.checkpointIds().forEach(id -> checkpoints.add(new OldCheckpoint(replica, id)));
+      checkpoints.addAll(OldCheckpoint.allOf(node, replica));
     }
     scratchCopies.addAll(node.scratch().inUse());
     return enter(State.ENDING_CHECKPOINTS);
   }
 
   private Next endCheckpoints(Patience patience) {
+    checkpoints.forEach(it -> it.endIfDue(patience));
     if (patience == Patience.NONE) {
-      checkpoints.forEach(it -> deleteCheckpoint(it.replica(), it.id()));
       scratchCopies.forEach(node.scratch()::end);
     }
-    checkpoints.removeIf(it -> !it.replica().checkpointIds().contains(it.id()));
+    checkpoints.removeIf(OldCheckpoint::isGone);
     scratchCopies.retainAll(node.scratch().inUse());
     return checkpoints.isEmpty() && scratchCopies.isEmpty()
         ? enter(State.EMPTYING_QUARANTINE)
         : Next.IDLE;
-  }
-
-  /** The copy or backup that reads it fails, and begins again. */
-  static void deleteCheckpoint(Replica replica, long id) {
-    if (replica.checkpointIds().contains(id)) {
-      LOG.warn(
-          "A copy or a backup of {} has to begin again, because it holds deleted data whose"
-              + " deadline is near. If this repeats, raise pekko-raft.event-store.erase-within.",
-          replica.name());
-      replica.deleteCheckpoint(id);
-    }
   }
 
   /** The scrub deletes the files, but only when their group has a quorum of sound replicas. */

@@ -34,7 +34,12 @@ record ErasureSchedule(Duration eraseWithin) {
     RUNNING_FOLLOWERS,
 
     /** The deadline is near, so the pass also ends the copies and backups that hold it up. */
-    NONE
+    NONE;
+
+    /** Whether the pass ends a copy that has stalled, instead of waiting for it to resume. */
+    boolean endsStalledCopies() {
+      return this != ALL_FOLLOWERS;
+    }
   }
 
   ErasureSchedule {
@@ -102,7 +107,23 @@ record ErasureSchedule(Duration eraseWithin) {
 
   /** Whether an unfinished copy has stood still for so long that a pass may delete it. */
   boolean isStalled(Instant lastProgress, Instant now) {
-    return now.isAfter(lastProgress.plus(grace().dividedBy(4)));
+    return now.isAfter(lastProgress.plus(stallTimeout()));
+  }
+
+  /** How long a copy may make no progress before it counts as stalled; 75 s by default. */
+  Duration stallTimeout() {
+    return grace().dividedBy(4);
+  }
+
+  /**
+   * Continues a sentence that begins with "It waits until", with the time after which the pass
+   * gives up a stalled copy. Empty if the pass does not give it up yet.
+   *
+   * @param symptom what shows that the copy has stalled
+   */
+  String describeStall(Patience patience, String symptom) {
+    var seconds = stallTimeout().plusMillis(999).toSeconds();
+    return patience.endsStalledCopies() ? ", or until " + symptom + " for " + seconds + " s" : "";
   }
 
   Duration overdue(Instant deletedAt, Instant now) {

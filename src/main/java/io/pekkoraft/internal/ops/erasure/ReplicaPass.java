@@ -9,6 +9,7 @@ import io.pekkoraft.internal.store.replica.ReplicaErasure;
 import io.pekkoraft.internal.store.replica.StoreException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -36,7 +37,7 @@ final class ReplicaPass {
     CATCHING_UP("the leader of %s"),
     SYNCING_LOG("its disk"),
     DISCARDING_LOG("a snapshot of %s, and for followers that are behind"),
-    RELEASING_BATCHES("the archive, a backup or a copy to read the last writes of %s"),
+    RELEASING_BATCHES("the archive to store the last writes of %s"),
     CLOSING_HANDLES("an export or a restore drill to end"),
     REWRITING("RocksDB to rewrite the files of %s"),
     DELETING_FILES("RocksDB to delete the old files of %s"),
@@ -69,7 +70,7 @@ final class ReplicaPass {
   /** Empty if the replica has had no deletion. */
   private Optional<ReplicaErasure> erasure = Optional.empty();
 
-  private List<Long> olderCheckpoints = List.of();
+  private final List<OldCheckpoint> olderCheckpoints = new ArrayList<>();
   private LogIndex applied = LogIndex.ZERO;
 
   /** The records of the WAL that must go. */
@@ -110,9 +111,18 @@ final class ReplicaPass {
   }
 
   /** A sentence for the operator. */
-  String activity() {
-    return failure.orElseGet(
-        () -> "It waits for " + state.subject.replace("%s", peer.group()) + ".");
+  String activity(Patience patience) {
+    if (failure.isPresent()) {
+      return failure.get();
+    } else if (state == State.RELEASING_BATCHES && !olderCheckpoints.isEmpty()) {
+      return olderCheckpoints.get(0).activity(patience);
+    }
+    var subject = state.subject.replace("%s", peer.group());
+    if (state == State.RECEIVING_COPY) {
+      var limit = node.schedule().describeStall(patience, "no data has arrived");
+      return "It waits until it has received " + subject + limit + ".";
+    }
+    return "It waits for " + subject + ".";
   }
 
   /**
@@ -200,7 +210,7 @@ final class ReplicaPass {
       lastCopyProgress = node.now();
     }
     if (bytes > 0
-        && patience == Patience.NONE
+        && patience.endsStalledCopies()
         && node.schedule().isStalled(lastCopyProgress, node.now())) {
       peer.replica().discardCopy();
     }
@@ -220,7 +230,8 @@ final class ReplicaPass {
     // some.
     peer.replica().discardCopy();
     erasure = peer.replica().beginErasure();
-    olderCheckpoints = List.copyOf(peer.replica().checkpointIds());
+    olderCheckpoints.clear();
+    olderCheckpoints.addAll(OldCheckpoint.allOf(node, peer.replica()));
     return hasErased() ? State.CATCHING_UP : State.DONE;
   }
 
@@ -272,9 +283,8 @@ final class ReplicaPass {
     if (erasure.isEmpty()) {
       return State.DONE;
     }
-    if (patience == Patience.NONE) {
-      olderCheckpoints.forEach(id -> ErasurePass.deleteCheckpoint(peer.replica(), id));
-    }
+    olderCheckpoints.forEach(it -> it.endIfDue(patience));
+    olderCheckpoints.removeIf(OldCheckpoint::isGone);
     if (erasure.get().hasRetainedWrites()) {
       return state;
     }

@@ -13,7 +13,7 @@ import io.pekkoraft.internal.store.replica.StoreException;
 import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
@@ -22,7 +22,7 @@ import java.util.zip.CRC32C;
  */
 final class CheckpointHolder {
   private final NodeStore store;
-  private final BiConsumer<Handle, Duration> lease;
+  private final Consumer<Consumer<CheckpointLeases>> withLeases;
 
   /** Names a checkpoint among those of all nodes. */
   record Handle(String group, PeerId peer, long id, Purpose purpose) {
@@ -44,11 +44,11 @@ final class CheckpointHolder {
   record Mismatch(Handle checkpoint, String file) {}
 
   /**
-   * @param lease keeps a checkpoint for a time from now on
+   * @param withLeases runs an action in the actor that owns the leases
    */
-  CheckpointHolder(NodeStore store, BiConsumer<Handle, Duration> lease) {
+  CheckpointHolder(NodeStore store, Consumer<Consumer<CheckpointLeases>> withLeases) {
     this.store = store;
-    this.lease = lease;
+    this.withLeases = withLeases;
   }
 
   Checkpoint open(Open request) {
@@ -60,7 +60,7 @@ final class CheckpointHolder {
     }
     var created = replica.createCheckpoint(request.purpose());
     // If the reply is lost, no reader will ever close it.
-    lease.accept(Handle.of(created), CheckpointLeases.SHORT);
+    withLeases.accept(it -> it.extend(Handle.of(created), CheckpointLeases.SHORT));
     return created;
   }
 
@@ -69,7 +69,11 @@ final class CheckpointHolder {
   }
 
   void renew(Handle handle) {
-    lease.accept(handle, CheckpointLeases.durationFor(handle.purpose()));
+    withLeases.accept(it -> it.extend(handle, CheckpointLeases.durationFor(handle.purpose())));
+  }
+
+  void shortenLease(Handle handle, Duration duration) {
+    withLeases.accept(it -> it.shorten(handle, duration));
   }
 
   private Replica replicaOf(Handle handle) {

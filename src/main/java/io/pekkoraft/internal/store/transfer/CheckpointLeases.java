@@ -43,7 +43,13 @@ final class CheckpointLeases implements Job {
   private final SystemClock clock;
 
   /** An entry stays for some time after its checkpoint is gone. */
-  private final Map<Handle, Long> expiryNanos = new HashMap<>();
+  private final Map<Handle, Lease> leases = new HashMap<>();
+
+  private record Lease(long renewedNanos, Duration duration) {
+    long expiryNanos() {
+      return renewedNanos + duration.toNanos();
+    }
+  }
 
   CheckpointLeases(NodeStore store, SystemClock clock) {
     this.store = store;
@@ -54,11 +60,17 @@ final class CheckpointLeases implements Job {
     return purpose == Purpose.COPY ? LONG : SHORT;
   }
 
-  /** Returns when the lease now ends. */
-  long extend(Handle checkpoint, Duration duration) {
-    var expiry = clock.nanoTime() + duration.toNanos();
-    expiryNanos.put(checkpoint, expiry);
-    return expiry;
+  /** Keeps a checkpoint for a time from now on. */
+  void extend(Handle checkpoint, Duration duration) {
+    leases.put(checkpoint, new Lease(clock.nanoTime(), duration));
+  }
+
+  /** Lets a lease expire this long after its last renewal, unless it is renewed again. */
+  void shorten(Handle checkpoint, Duration duration) {
+    var lease = leases.getOrDefault(checkpoint, new Lease(clock.nanoTime(), LONG));
+    if (duration.compareTo(lease.duration()) < 0) {
+      leases.put(checkpoint, new Lease(lease.renewedNanos(), duration));
+    }
   }
 
   @Override
@@ -70,15 +82,15 @@ final class CheckpointLeases implements Job {
         LOG.debug("The disk has failed, which the peer reports when it stops.", e);
       }
     }
-    expiryNanos.values().removeIf(expiry -> clock.nanoTime() - expiry > LONG.toNanos());
-    return Next.after(expiryNanos.isEmpty() ? CHECK_INTERVAL : BUSY_CHECK_INTERVAL);
+    leases.values().removeIf(it -> clock.nanoTime() - it.expiryNanos() > LONG.toNanos());
+    return Next.after(leases.isEmpty() ? CHECK_INTERVAL : BUSY_CHECK_INTERVAL);
   }
 
   private void check(Replica replica, Checkpoint checkpoint) {
     var handle = Handle.of(checkpoint);
-    if (!expiryNanos.containsKey(handle)) {
+    if (!leases.containsKey(handle)) {
       extend(handle, durationFor(checkpoint.purpose()));
-    } else if (clock.nanoTime() - expiryNanos.get(handle) > 0) {
+    } else if (clock.nanoTime() - leases.get(handle).expiryNanos() > 0) {
       LOG.info("Replica {} deletes a checkpoint whose reader has stopped.", replica.name());
       replica.deleteCheckpoint(checkpoint.id());
     } else if (store.isDiskFull() && replacedBytes(replica, checkpoint) > MAX_REPLACED_BYTES) {

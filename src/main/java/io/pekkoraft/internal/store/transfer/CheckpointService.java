@@ -114,7 +114,13 @@ public final class CheckpointService {
     var job = new CheckpointLeases(store, SystemClock.of(system));
     var leases = new JobActor<>(system, "raft-checkpoint-leases", job);
     return new CheckpointHolder(
-        store, (checkpoint, duration) -> leases.call(it -> it.extend(checkpoint, duration)));
+        store,
+        action ->
+            leases.call(
+                it -> {
+                  action.accept(it);
+                  return new Empty();
+                }));
   }
 
   private <Q, R> Endpoint<Q, R> serve(
@@ -160,6 +166,14 @@ public final class CheckpointService {
     return limit
         .on(opening.call(node, request, TIMEOUT))
         .thenApply(manifest -> new RemoteCheckpoint(manifest, node, limit));
+  }
+
+  /**
+   * Has a checkpoint of this node deleted once its reader has sent no request for this long. The
+   * next request restores the full lease, so the caller must repeat this call while it waits.
+   */
+  public void shortenLease(Checkpoint own, Duration duration) {
+    requireHolder().shortenLease(Handle.of(own), duration);
   }
 
   /** A checkpoint that was opened earlier, and may be gone. */

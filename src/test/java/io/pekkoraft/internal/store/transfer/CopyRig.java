@@ -106,7 +106,7 @@ final class CopyRig {
       store.quarantine().enableIf(() -> true);
       run = new LogReplay(store, GROUP, peer, ID, log);
       leases = new CheckpointLeases(store, clock);
-      var holder = new CheckpointHolder(store, leases::extend);
+      var holder = new CheckpointHolder(store, action -> action.accept(leases));
       service = new CheckpointService(network.join(peer, this), Runnable::run, Optional.of(holder));
       var throttle = new Throttle(RATE, clock::nanoTime);
       copies =

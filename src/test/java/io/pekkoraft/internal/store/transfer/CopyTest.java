@@ -492,6 +492,23 @@ class CopyTest {
   }
 
   @Test
+  @DisplayName("a shortened lease ends an idle checkpoint, but not one that is still being read")
+  void shortenedLease() {
+    var idle = openFirst(Checkpoint.Purpose.COPY);
+    var used = openFirst(Checkpoint.Purpose.COPY);
+    idle.renew();
+
+    for (var i = 0; i < 3; i++) {
+      used.renew();
+      rig.first.service.shortenLease(idle.manifest(), Duration.ofSeconds(10));
+      rig.first.service.shortenLease(used.manifest(), Duration.ofSeconds(10));
+      rig.idle(Duration.ofSeconds(9));
+    }
+
+    assertThat(rig.first.replica().checkpointIds()).containsExactly(used.manifest().id());
+  }
+
+  @Test
   @DisplayName("a checkpoint whose later batches are not retained ends, instead of looking idle")
   void notRetained() {
     var checkpoint = openFirst(Checkpoint.Purpose.COPY);
