@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.group.CommittedSnapshots;
 import io.pekkoraft.internal.core.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
@@ -23,7 +24,7 @@ import java.util.random.RandomGenerator;
  * The snapshots on a simulated disk. A committed snapshot survives a power loss. A partly received
  * snapshot survives a crash of the process. A partly written snapshot survives neither.
  */
-final class SimulatedSnapshots implements SnapshotStorage {
+final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
   private final BooleanSupplier isFull;
 
   /** The snapshot writer and reader of a {@link ProbedPeer} run on different threads. */
@@ -147,6 +148,11 @@ final class SimulatedSnapshots implements SnapshotStorage {
       @Override
       public void close() {}
     };
+  }
+
+  @Override
+  public Optional<SnapshotMeta> newest() {
+    return committed().stream().findFirst();
   }
 
   boolean contains(SnapshotId id) {

@@ -17,6 +17,7 @@ import io.pekkoraft.internal.recovery.backup.BackupScope;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.rocksdb.RocksDbDependency;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -86,7 +87,11 @@ public final class Node implements Extension {
     cluster.startPeers();
 
     // 5. Backups, status and health.
-    var machines = new MachineSnapshots(system, placement);
+    var temporaryFiles =
+        environment.isReal && Placement.hasDataDir(system)
+            ? DataDirectory.of(system)
+            : System.getProperty("java.io.tmpdir");
+    var machines = new MachineSnapshots(system, placement, Path.of(temporaryFiles));
     this.maintenance = store.map(it -> new StoreMaintenance(system, cluster, it, machines));
     BackupNode.get(system)
         .include(new BackupScope(placement, machines, maintenance.map(it -> it.eventGroups())));

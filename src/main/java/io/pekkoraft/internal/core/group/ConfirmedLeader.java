@@ -4,6 +4,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -21,14 +23,13 @@ public final class ConfirmedLeader {
 
   private ConfirmedLeader() {}
 
-  /**
-   * Returns the status of that leader. Blocks.
-   *
-   * @throws SnapshotException if there is no such leader now
-   */
-  public static RaftStatus of(ActorSystem<?> system, String group) {
+  /** Completes with the status of that leader, or fails with a {@link SnapshotException}. */
+  public static CompletableFuture<RaftStatus> of(ActorSystem<?> system, String group) {
     var peers = new GroupPeers(system, group, PeerId.setOf());
-    var statuses = peers.awaitStatuses(peers.all(), STATUS_TIMEOUT);
+    return peers.statuses(peers.all(), STATUS_TIMEOUT).thenApply(all -> among(all, group));
+  }
+
+  private static RaftStatus among(List<RaftStatus> statuses, String group) {
     var leader = GroupPeers.leaderAmong(statuses).orElseThrow(() -> noLeader(group));
     var supporters =
         statuses.stream()

@@ -6,6 +6,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Inspect;
@@ -78,10 +79,10 @@ public record GroupPeers(
     return List.copyOf(all);
   }
 
-  /** The statuses of those of the peers that answer in time. Blocks. */
-  List<RaftStatus> awaitStatuses(List<PeerId> peers, Duration timeout) {
-    var requests = peers.stream().map(peer -> status(peer, timeout)).toList();
-    return requests.stream().flatMap(reply -> reply.toCompletableFuture().join().stream()).toList();
+  /** The statuses of those of the peers that answer in time. */
+  CompletableFuture<List<RaftStatus>> statuses(List<PeerId> peers, Duration timeout) {
+    return Stages.all(peers.stream().map(peer -> status(peer, timeout)).toList())
+        .thenApply(replies -> replies.stream().flatMap(Optional::stream).toList());
   }
 
   boolean isReachable(PeerId peer) {

@@ -3,22 +3,21 @@ package io.pekkoraft.internal.core.group;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
-import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import io.pekkoraft.protocol.ClientMessage;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -61,31 +60,51 @@ public final class LocalSnapshots {
   }
 
   /**
-   * Takes a snapshot that includes the entry at {@code barrier}. Blocks.
-   *
-   * @throws RuntimeException if no peer on this node can do so now
+   * Takes a snapshot that includes the entry at {@code barrier}. The result fails if no peer on
+   * this node can do so now.
    */
-  public Taken take(String group, LogIndex barrier) {
+  public CompletableFuture<Taken> take(String group, LogIndex barrier) {
     var peers = new GroupPeers(system, group, PeerId.setOf());
     var local = peers.all().stream().filter(peers::isLocal).toList();
-    var status =
-        peers.awaitStatuses(local, ConfirmedLeader.STATUS_TIMEOUT).stream()
-            .filter(each -> each.lastApplied().isAtLeast(barrier))
-            .findFirst()
-            .orElseThrow(() -> behind(group, barrier));
-    LogPosition position =
-        peers
-            .ask(status.id(), ClientMessage.TakeSnapshot::new, SNAPSHOT_TIMEOUT)
-            .toCompletableFuture()
-            .join();
-    if (!position.index().isAtLeast(barrier)) {
-      throw new SnapshotException("Peer " + status.id() + " of group " + group + " has restarted.");
-    }
-    var directory = directories.of(group, status.id());
-    var meta = SnapshotDirectory.check(directory, newestFrom(position, directory));
-    var voters = status.configuration().configuration().voters();
-    return new Taken(
-        meta, SnapshotDirectory.open(directory, meta.id()), voters, local.containsAll(voters));
+    return peers
+        .statuses(local, ConfirmedLeader.STATUS_TIMEOUT)
+        .thenApply(
+            statuses ->
+                statuses.stream()
+                    .filter(each -> each.lastApplied().isAtLeast(barrier))
+                    .findFirst()
+                    .orElseThrow(() -> behind(group, barrier)))
+        .thenCompose(
+            status ->
+                peers
+                    .<LogPosition>ask(
+                        status.id(), ClientMessage.TakeSnapshot::new, SNAPSHOT_TIMEOUT)
+                    .thenApplyAsync(
+                        taken -> open(group, status, barrier, local),
+                        RaftDispatchers.clients(system)));
+  }
+
+  /**
+   * Opens the newest snapshot, because that may have replaced the requested one already. Blocks.
+   */
+  private Taken open(String group, RaftStatus peer, LogIndex barrier, List<PeerId> localPeers) {
+    var snapshots = directories.of(group, peer.id());
+    var meta =
+        snapshots
+            .newest()
+            .filter(newest -> newest.position().index().isAtLeast(barrier))
+            .orElseThrow(
+                () ->
+                    new SnapshotException(
+                        "Peer "
+                            + peer.id()
+                            + " of group "
+                            + group
+                            + " has restarted, and has no snapshot up to index "
+                            + barrier
+                            + "."));
+    var voters = peer.configuration().configuration().voters();
+    return new Taken(meta, snapshots.read(meta.id()), voters, localPeers.containsAll(voters));
   }
 
   private static SnapshotException behind(String group, LogIndex barrier) {
@@ -103,22 +122,8 @@ public final class LocalSnapshots {
    * @throws SnapshotException if a later snapshot has replaced it
    */
   public Bytes read(String group, PeerId peer, SnapshotId id, long offset, int maxBytes) {
-    try (var file = SnapshotDirectory.open(directories.of(group, peer), id)) {
+    try (var file = directories.of(group, peer).read(id)) {
       return file.read(offset, maxBytes);
-    }
-  }
-
-  /** A later snapshot may have replaced the requested one already. */
-  private static SnapshotId newestFrom(LogPosition position, Path directory) {
-    try {
-      return SnapshotDirectory.list(directory).stream()
-          .filter(item -> item.isCommitted())
-          .flatMap(item -> item.id().stream())
-          .filter(id -> id.position().index().isAtLeast(position.index()))
-          .max(Comparator.naturalOrder())
-          .orElseThrow(() -> new SnapshotException("[" + directory + "] has no current snapshot."));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 }

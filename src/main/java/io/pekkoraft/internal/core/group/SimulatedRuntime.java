@@ -19,7 +19,8 @@ public final class SimulatedRuntime extends Setup {
   private final LongSupplier journalLoss;
 
   /**
-   * @param snapshots the snapshots on the node's disk; changed by this object
+   * @param snapshots the snapshots on the node's disk; changed by this object. Each storage must
+   *     also implement {@link CommittedSnapshots}
    * @param journalLoss counts how often the journal has lost its end
    */
   public SimulatedRuntime(

@@ -6,12 +6,18 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -47,12 +53,34 @@ public final class SnapshotDirectories implements Extension {
   /**
    * @throws SnapshotException if the peer is not registered
    */
-  Path of(String group, PeerId peer) {
+  CommittedSnapshots of(String group, PeerId peer) {
     var directory = directories.get(new PeerKey(group, peer));
     if (directory == null) {
       throw new SnapshotException("Peer " + peer + " of group " + group + " has left this node.");
     }
-    return directory;
+    return SimulatedRuntime.of(system)
+        .map(simulated -> (CommittedSnapshots) simulated.snapshotsOf(group, peer).get())
+        .orElseGet(() -> new InDirectory(directory));
+  }
+
+  private record InDirectory(Path directory) implements CommittedSnapshots {
+    @Override
+    public Optional<SnapshotMeta> newest() {
+      try {
+        return SnapshotDirectory.list(directory).stream()
+            .filter(item -> item.isCommitted())
+            .flatMap(item -> item.id().stream())
+            .max(Comparator.naturalOrder())
+            .map(id -> SnapshotDirectory.check(directory, id));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public SnapshotStorage.OpenSnapshot read(SnapshotId id) {
+      return SnapshotDirectory.open(directory, id);
+    }
   }
 
   /** A scan of the snapshot files of all running peers. A peer replaces a damaged one. Blocks. */

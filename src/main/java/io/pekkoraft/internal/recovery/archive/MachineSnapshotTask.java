@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.recovery.backup.BackupSource;
+import io.pekkoraft.internal.recovery.backup.MachineCopies;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots.LogEnd;
 import java.time.Duration;
@@ -96,7 +97,7 @@ final class MachineSnapshotTask implements Job {
   }
 
   /**
-   * @param threads fetch and upload the snapshots, which blocks
+   * @param threads verify and upload the snapshots, which blocks
    * @param throttle gets the size of each chunk there, and may pause or throw
    */
   MachineSnapshotTask(
@@ -156,13 +157,15 @@ final class MachineSnapshotTask implements Job {
     isVerifying = verifies;
     storing =
         Optional.of(
-            CompletableFuture.supplyAsync(() -> storeIfChanged(own, before, verifies), threads));
+            snapshots
+                .logEnds(/* countsElapsedTime= */ verifies)
+                .thenComposeAsync(ends -> storeIfChanged(own, before, ends, verifies), threads));
     return Next.when(storing.get());
   }
 
   /** Runs on another thread, and changes no field. */
-  private StoredSet storeIfChanged(Generation own, StoredSet before, boolean verifies) {
-    var current = snapshots.logEnds(/* countsElapsedTime= */ verifies);
+  private CompletableFuture<StoredSet> storeIfChanged(
+      Generation own, StoredSet before, Map<String, Optional<LogEnd>> current, boolean verifies) {
     var unchanged = new TreeMap<>(before.snapshotFolders());
     unchanged
         .keySet()
@@ -175,14 +178,26 @@ final class MachineSnapshotTask implements Job {
     if (current.keySet().equals(before.lastIndexes().keySet())
         && current.keySet().stream().allMatch(isStillMissing.or(unchanged::containsKey))
         && (!verifies || before.folder().stream().allMatch(archived::isReadable))) {
-      return before;
+      return CompletableFuture.completedFuture(before);
     }
-    var groups = snapshots.groupsNow();
-    unchanged.keySet().retainAll(groups);
-    var changed = groups.stream().filter(group -> !unchanged.containsKey(group)).toList();
-    try (var copies =
-        snapshots.copy(
-            changed, BackupSource.ARCHIVE_PATIENCE, () -> archiver.catalogIfWriting().isEmpty())) {
+    return snapshots
+        .groupsNow()
+        .thenCompose(
+            groups -> {
+              unchanged.keySet().retainAll(groups);
+              var changed = groups.stream().filter(group -> !unchanged.containsKey(group)).toList();
+              return snapshots.copy(
+                  changed,
+                  BackupSource.ARCHIVE_PATIENCE,
+                  () -> archiver.catalogIfWriting().isEmpty());
+            })
+        .thenApplyAsync(copies -> store(own, before, copies, unchanged), threads);
+  }
+
+  /** Runs on another thread, and changes no field. */
+  private StoredSet store(
+      Generation own, StoredSet before, MachineCopies copies, Map<String, String> unchanged) {
+    try (copies) {
       var time = Instant.ofEpochMilli(environment.clock().baselineMicros() / 1000 + 1);
       var latest = archiver.requireWriting(own);
       var folder = archived.store(latest, copies.files(latest.format(), time, unchanged), throttle);

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
 import io.pekkoraft.internal.core.group.GroupNames;
@@ -25,7 +26,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -122,7 +122,7 @@ public final class BackupSource implements BackupContent {
   }
 
   private void takeSnapshot(LocalSnapshots local, String group) {
-    var barrier = patiently(() -> ConfirmedLeader.of(system, group).lastIndex());
+    var barrier = patiently(() -> ConfirmedLeader.of(system, group)).lastIndex();
     var snapshot = patiently(() -> local.take(group, barrier));
     snapshots.add(snapshot);
     plainGroups.add(
@@ -138,8 +138,7 @@ public final class BackupSource implements BackupContent {
   private CompletableFuture<Void> takePlacedGroups(BackupScope data, boolean isForArchive) {
     var clock = SystemClock.of(system);
     return ConsistentCut.patiently(() -> machineGroups(data), clock, isCancelled)
-        .thenAcceptAsync(
-            names -> copyMachines(data, names, isForArchive), RaftDispatchers.clients(system))
+        .thenCompose(names -> copyMachines(data, names, isForArchive))
         .thenCompose(
             done ->
                 data.eventGroups()
@@ -158,13 +157,19 @@ public final class BackupSource implements BackupContent {
     return data.placement().machines().servingNow().toCompletableFuture();
   }
 
-  /** Blocks if there are machine groups. */
-  private void copyMachines(BackupScope data, List<String> names, boolean isForArchive) {
+  private CompletableFuture<Void> copyMachines(
+      BackupScope data, List<String> names, boolean isForArchive) {
     var patience = isForArchive ? ARCHIVE_PATIENCE : ConsistentCut.PATIENCE;
-    machines = data.machines().copy(names, patience, isCancelled);
-    if (!isForArchive && machines.problem().isPresent()) {
-      throw new IllegalStateException(machines.problem().get());
-    }
+    return data.machines()
+        .copy(names, patience, isCancelled)
+        .thenAcceptAsync(
+            copies -> {
+              machines = copies;
+              if (!isForArchive && copies.problem().isPresent()) {
+                throw new IllegalStateException(copies.problem().get());
+              }
+            },
+            RaftDispatchers.clients(system));
   }
 
   private BackupSource describe(Optional<BackupScope> scope) {
@@ -190,27 +195,15 @@ public final class BackupSource implements BackupContent {
     return this;
   }
 
-  private <T> T patiently(Supplier<T> attempt) {
-    return patiently(attempt, ConsistentCut.PATIENCE, SNAPSHOT_BACKOFF, isCancelled);
-  }
-
-  /** Repeats a step that blocks. */
-  static <T> T patiently(
-      Supplier<T> attempt, Duration patience, Duration backoff, BooleanSupplier isCancelled) {
-    var start = System.nanoTime();
-    while (true) {
-      try {
-        return attempt.get();
-      } catch (RuntimeException e) {
-        // Unlike a sleep, a join lets the dispatcher add a thread for the replies that are awaited.
-        new CompletableFuture<>()
-            .completeOnTimeout(null, backoff.toMillis(), TimeUnit.MILLISECONDS)
-            .join();
-        if (isCancelled.getAsBoolean() || System.nanoTime() - start > patience.toNanos()) {
-          throw e;
-        }
-      }
-    }
+  /** Repeats an attempt until it succeeds, and returns its result. Blocks. */
+  private <T> T patiently(Supplier<CompletableFuture<T>> attempt) {
+    return Stages.await(
+        ConsistentCut.patiently(
+            attempt,
+            ConsistentCut.PATIENCE,
+            SNAPSHOT_BACKOFF,
+            SystemClock.of(system),
+            isCancelled));
   }
 
   @Override

@@ -78,24 +78,40 @@ public final class ConsistentCut implements GroupHandles {
   /** Repeats an attempt for {@link #PATIENCE}, and asks {@code isCancelled} after each failure. */
   static <T> CompletableFuture<T> patiently(
       Supplier<CompletableFuture<T>> attempt, SystemClock clock, BooleanSupplier isCancelled) {
-    var deadline = clock.nanoTime() + PATIENCE.toNanos();
+    return patiently(attempt, PATIENCE, BACKOFF, clock, isCancelled);
+  }
+
+  /** Repeats an attempt until it succeeds, or {@code patience} has passed. */
+  static <T> CompletableFuture<T> patiently(
+      Supplier<CompletableFuture<T>> attempt,
+      Duration patience,
+      Duration backoff,
+      SystemClock clock,
+      BooleanSupplier isCancelled) {
+    var deadline = clock.nanoTime() + patience.toNanos();
     return repeat(
-        attempt, clock, () -> isCancelled.getAsBoolean() || clock.nanoTime() - deadline > 0);
+        attempt,
+        backoff,
+        clock,
+        () -> isCancelled.getAsBoolean() || clock.nanoTime() - deadline > 0);
   }
 
   private static <T> CompletableFuture<T> repeat(
-      Supplier<CompletableFuture<T>> attempt, SystemClock clock, BooleanSupplier givesUp) {
+      Supplier<CompletableFuture<T>> attempt,
+      Duration backoff,
+      SystemClock clock,
+      BooleanSupplier givesUp) {
     return CompletableFuture.completedFuture(attempt)
         .thenCompose(Supplier::get)
         .exceptionallyCompose(
             failure ->
                 clock
-                    .orTimeout(new CompletableFuture<T>(), BACKOFF)
+                    .orTimeout(new CompletableFuture<T>(), backoff)
                     .exceptionallyCompose(
                         backoffEnded ->
                             givesUp.getAsBoolean()
                                 ? CompletableFuture.failedFuture(failure)
-                                : repeat(attempt, clock, givesUp)));
+                                : repeat(attempt, backoff, clock, givesUp)));
   }
 
   /** The leader of each group. No writer should pause unless all groups have one. */

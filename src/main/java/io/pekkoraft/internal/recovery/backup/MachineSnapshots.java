@@ -5,10 +5,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
@@ -19,7 +20,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -41,7 +44,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * <p>The snapshot is copied to a temporary file at once. A backup may need hours before it reads
  * that file, and the leader would have replaced its own by then. So the leader keeps nothing open,
- * and its failure no longer fails the backup. Thread-safe.
+ * and its failure no longer fails the backup. Thread-safe; no method blocks.
  */
 public final class MachineSnapshots {
   private static final int CHUNK_BYTES = 256 << 10;
@@ -51,6 +54,8 @@ public final class MachineSnapshots {
 
   private final ActorSystem<?> system;
   private final Placement placement;
+  private final Path temporaryFiles;
+  private final Executor mayBlock;
   private final LocalSnapshots local;
   private final TypedService<Take, SnapshotMeta> takes;
   private final TypedService<Read, Chunk> reads;
@@ -64,6 +69,16 @@ public final class MachineSnapshots {
 
   /** The copy of a snapshot's content. Closing it deletes the file. */
   record Copy(BackupManifest.MachineGroup group, FileChannel file) implements AutoCloseable {
+    private void append(Bytes chunk) {
+      try {
+        for (var rest = chunk.buffer(); rest.hasRemaining(); ) {
+          file.write(rest);
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
     /** The bytes from an offset on; empty at the end. */
     Bytes read(long offset) {
       var buffer = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, group.bytes() - offset));
@@ -89,19 +104,24 @@ public final class MachineSnapshots {
     }
   }
 
-  /** Begins to answer the other nodes. */
-  public MachineSnapshots(ActorSystem<?> system, Placement placement) {
+  /**
+   * Begins to answer the other nodes.
+   *
+   * @param temporaryFiles the directory for the copies
+   */
+  public MachineSnapshots(ActorSystem<?> system, Placement placement, Path temporaryFiles) {
     this.system = system;
     this.placement = placement;
     this.local = new LocalSnapshots(system);
-    var mayBlock = RaftDispatchers.clients(system);
+    this.temporaryFiles = temporaryFiles;
+    this.mayBlock = RaftDispatchers.clients(system);
     this.takes =
         new TypedService<>(
             placement.node(),
             "raft-machine-snapshot/1",
             Take.class,
             SnapshotMeta.class,
-            take -> CompletableFuture.supplyAsync(() -> answer(take), mayBlock));
+            this::answer);
     this.reads =
         new TypedService<>(
             placement.node(),
@@ -111,10 +131,14 @@ public final class MachineSnapshots {
             read -> CompletableFuture.supplyAsync(() -> answer(read), mayBlock));
   }
 
-  private SnapshotMeta answer(Take take) {
-    var taken = local.take(take.group(), take.barrier());
-    taken.content().close();
-    return taken.meta();
+  private CompletableFuture<SnapshotMeta> answer(Take take) {
+    return local
+        .take(take.group(), take.barrier())
+        .thenApply(
+            taken -> {
+              taken.content().close();
+              return taken.meta();
+            });
   }
 
   private Chunk answer(Read read) {
@@ -151,50 +175,66 @@ public final class MachineSnapshots {
   }
 
   /**
-   * The end of the log of each of the {@link #groups}; empty for one without a leader. Blocks.
+   * The end of the log of each of the {@link #groups}; empty for one without a leader.
    *
    * @param countsElapsedTime whether each entry counts as a change while a timer is pending,
    *     because it shortens the rest of the timer's delay
    */
-  public SortedMap<String, Optional<LogEnd>> logEnds(boolean countsElapsedTime) {
-    var ends = new TreeMap<String, Optional<LogEnd>>();
+  public CompletableFuture<SortedMap<String, Optional<LogEnd>>> logEnds(boolean countsElapsedTime) {
+    var requests = new TreeMap<String, CompletableFuture<Optional<LogEnd>>>();
     for (var group : groups()) {
-      try {
-        ends.put(
-            group, Optional.of(LogEnd.of(ConfirmedLeader.of(system, group), countsElapsedTime)));
-      } catch (SnapshotException noLeader) {
-        ends.put(group, Optional.empty());
-      }
+      requests.put(
+          group,
+          ConfirmedLeader.of(system, group)
+              .handle(
+                  (leader, noLeader) ->
+                      Optional.ofNullable(leader).map(it -> LogEnd.of(it, countsElapsedTime))));
     }
-    return ends;
+    return Stages.all(requests.values())
+        .thenApply(
+            done -> {
+              var ends = new TreeMap<String, Optional<LogEnd>>();
+              requests.forEach((group, request) -> ends.put(group, request.join()));
+              return ends;
+            });
   }
 
-  /** Like {@link #groups}, but asks the placement group if it has a quorum. Blocks. */
-  public List<String> groupsNow() {
-    return placement.machines().servingNow().toCompletableFuture().join();
+  /** Like {@link #groups}, but asks the placement group if it has a quorum. */
+  public CompletableFuture<List<String>> groupsNow() {
+    return placement.machines().servingNow().toCompletableFuture();
   }
 
   /**
    * Copies a snapshot of each of these groups, with all commands that were committed before this
-   * call. Blocks.
+   * call. It takes one group after the other. The result never fails.
    *
    * @param patience for how long a failed step is repeated, before its group counts as missing
    */
-  public MachineCopies copy(List<String> groups, Duration patience, BooleanSupplier isCancelled) {
+  public CompletableFuture<MachineCopies> copy(
+      List<String> groups, Duration patience, BooleanSupplier isCancelled) {
     var copies = new ArrayList<Copy>();
     var missing = new TreeMap<String, String>();
+    var previous = CompletableFuture.<Void>completedFuture(null);
     for (var group : groups) {
-      try {
-        copies.add(
-            BackupSource.patiently(() -> copy(group, isCancelled), patience, BACKOFF, isCancelled));
-      } catch (RuntimeException e) {
-        missing.put(group, whyMissing(group, e));
-      }
+      previous =
+          previous
+              .thenCompose(done -> patiently(() -> copy(group, isCancelled), patience, isCancelled))
+              .thenAccept(copies::add)
+              .exceptionally(
+                  failure -> {
+                    missing.put(group, whyMissing(group, failure));
+                    return null;
+                  });
     }
-    return new MachineCopies(copies, missing);
+    return previous.thenApply(done -> new MachineCopies(copies, missing));
   }
 
-  private String whyMissing(String group, RuntimeException failure) {
+  private <T> CompletableFuture<T> patiently(
+      Supplier<CompletableFuture<T>> attempt, Duration patience, BooleanSupplier isCancelled) {
+    return ConsistentCut.patiently(attempt, patience, BACKOFF, SystemClock.of(system), isCancelled);
+  }
+
+  private String whyMissing(String group, Throwable failure) {
     return placement.machines().problems().stream()
         .filter(problem -> problem.groups().contains(group))
         .map(Problem::description)
@@ -202,59 +242,70 @@ public final class MachineSnapshots {
         .orElse("The machine group " + group + " gives no snapshot: " + Causes.reasonOf(failure));
   }
 
-  private Copy copy(String group, BooleanSupplier isCancelled) {
-    var leader = ConfirmedLeader.of(system, group);
-    var node = placement.nodeOf(leader.id());
-    // A busy leader needs a moment to apply the entries that it had appended.
-    var meta =
-        BackupSource.patiently(
-            () -> takes.call(node, new Take(group, leader.lastIndex()), TAKE_TIMEOUT).join(),
-            Duration.ofSeconds(1),
-            BACKOFF,
-            isCancelled);
-    var position = meta.position();
-    var copy =
-        new Copy(
-            new BackupManifest.MachineGroup(
-                group, position.term().value(), position.index().value(), meta.length()),
-            temporaryFile());
-    try {
-      var out = Channels.newOutputStream(copy.file());
-      for (var offset = 0L; offset < meta.length(); offset += CHUNK_BYTES) {
-        if (isCancelled.getAsBoolean()) {
-          throw new CancellationException("The backup was cancelled.");
-        }
-        var chunk =
-            reads
-                .call(node, new Read(group, leader.id(), meta, offset), READ_TIMEOUT)
-                .join()
-                .content();
-        out.write(chunk.array(), chunk.offset(), chunk.size());
-      }
-      return copy;
-    } catch (IOException | RuntimeException e) {
-      copy.close();
-      throw new SnapshotException(Causes.reasonOf(e), e);
+  private CompletableFuture<Copy> copy(String group, BooleanSupplier isCancelled) {
+    return ConfirmedLeader.of(system, group)
+        .thenCompose(
+            leader -> {
+              var node = placement.nodeOf(leader.id());
+              var take = new Take(group, leader.lastIndex());
+              // A busy leader needs a moment to apply the entries that it had appended.
+              return patiently(
+                      () -> takes.call(node, take, TAKE_TIMEOUT),
+                      Duration.ofSeconds(1),
+                      isCancelled)
+                  .thenComposeAsync(
+                      meta -> download(node, new Read(group, leader.id(), meta, 0), isCancelled),
+                      mayBlock);
+            });
+  }
+
+  private CompletableFuture<Copy> download(
+      Optional<Address> node, Read first, BooleanSupplier isCancelled) {
+    var position = first.snapshot().position();
+    var group =
+        new BackupManifest.MachineGroup(
+            first.group(),
+            position.term().value(),
+            position.index().value(),
+            first.snapshot().length());
+    var copy = new Copy(group, temporaryFile());
+    var previous = CompletableFuture.<Void>completedFuture(null);
+    for (var offset = 0L; offset < group.bytes(); offset += CHUNK_BYTES) {
+      var read = new Read(first.group(), first.peer(), first.snapshot(), offset);
+      previous =
+          previous
+              .thenCompose(
+                  done -> {
+                    if (isCancelled.getAsBoolean()) {
+                      throw new CancellationException("The backup was cancelled.");
+                    }
+                    return reads.call(node, read, READ_TIMEOUT);
+                  })
+              .thenAcceptAsync(chunk -> copy.append(chunk.content()), mayBlock);
     }
+    return previous.handle(
+        (done, failure) -> {
+          if (failure != null) {
+            copy.close();
+            throw new SnapshotException(Causes.reasonOf(failure), failure);
+          }
+          return copy;
+        });
   }
 
   /**
    * Only its owner can read the file. On Unix, it has no name, so a crash leaves nothing behind.
    */
   private FileChannel temporaryFile() {
-    var directory =
-        Placement.hasDataDir(system)
-            ? DataDirectory.of(system)
-            : System.getProperty("java.io.tmpdir");
     try {
       return FileChannel.open(
-          Files.createTempFile(Path.of(directory), "machine-", ".tmp"),
+          Files.createTempFile(temporaryFiles, "machine-", ".tmp"),
           StandardOpenOption.READ,
           StandardOpenOption.WRITE,
           StandardOpenOption.DELETE_ON_CLOSE);
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "No temporary file can be written in [" + directory + "]: " + e, e);
+          "No temporary file can be written in [" + temporaryFiles + "]: " + e, e);
     }
   }
 }
