@@ -232,18 +232,37 @@ public final class Disk {
   void add(PeerEvent event, Serialization serialization) {
     var records = synced.lastEntry().getValue();
     var last = records.get(records.size() - 1);
-    var serializer = serialization.findSerializerFor(event);
     records.add(
-        new Record(
-            last.persistenceId(),
-            last.sequenceNr() + 1,
-            last.writer(),
-            event,
-            serializer.identifier(),
-            Serializers.manifestFor(serializer, event),
-            serializer.toBinary(event)));
+        recordOf(last.persistenceId(), last.sequenceNr() + 1, last.writer(), event, serialization));
     history.add(List.of(records.get(records.size() - 1)));
     oracles.ifPresent(checks -> checks.synced(peer, event));
+  }
+
+  /** Creates the journal of a peer that has never run, as a restore does. */
+  void addJournal(String persistenceId, List<PeerEvent> events, Serialization serialization) {
+    var records = new ArrayList<Record>();
+    for (var event : events) {
+      records.add(recordOf(persistenceId, records.size() + 1, "restore", event, serialization));
+    }
+    history.add(List.copyOf(records));
+    synced.put(persistenceId, records);
+  }
+
+  private static Record recordOf(
+      String persistenceId,
+      long sequenceNr,
+      String writer,
+      PeerEvent event,
+      Serialization serialization) {
+    var serializer = serialization.findSerializerFor(event);
+    return new Record(
+        persistenceId,
+        sequenceNr,
+        writer,
+        event,
+        serializer.identifier(),
+        Serializers.manifestFor(serializer, event),
+        serializer.toBinary(event));
   }
 
   PeerIdentity identity() {

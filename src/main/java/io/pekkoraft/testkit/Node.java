@@ -19,7 +19,7 @@ import scala.concurrent.ExecutionContext;
  */
 final class Node implements SystemClock {
   /** The wall clocks at the start of a simulation, in microseconds since 1970: 1 January 2026. */
-  private static final long START_MICROS = 1_767_225_600_000_000L;
+  static final long START_MICROS = 1_767_225_600_000_000L;
 
   private final World world;
   private final PeerId peer;

@@ -90,7 +90,7 @@ final class Host {
   private long stoodStillUntil = Long.MIN_VALUE;
 
   private final class Volume implements PlacementStorage {
-    private final String id = Integer.toHexString(hosts.random().nextInt());
+    private String id = Integer.toHexString(hosts.random().nextInt());
     private final Disk disk = new Disk(hosts.world(), name, Optional.empty());
     private final Map<PeerKey, SnapshotStorage> snapshots = new LinkedHashMap<>();
     private Optional<Saved> saved = Optional.empty();
@@ -116,9 +116,9 @@ final class Host {
     }
   }
 
-  Host(Hosts hosts, int number) {
+  Host(Hosts hosts, PeerId name) {
     this.hosts = hosts;
-    this.name = PeerId.of("n" + number);
+    this.name = name;
 
     this.address = new Address("pekko", "sim", name.value(), 1);
     this.volume = new Volume();
@@ -261,6 +261,15 @@ final class Host {
     var dataDirs = members.stream().map(Host::dataDir).toList();
     volume.save(
         new Saved(PlacementRules.firstTable(id, dataDirs, hosts.groups(), 3), new TreeSet<>()));
+  }
+
+  /** Gives this stopped host the data directory that a restore or a promotion has written. */
+  void takeOver(RestoredDirectory directory) {
+    volume = new Volume();
+    var placement = directory.placement();
+    volume.id = placement.id();
+    volume.save(placement.saved().orElseThrow());
+    directory.copyTo(volume.disk, volume.snapshots);
   }
 
   private DataDir dataDir() {

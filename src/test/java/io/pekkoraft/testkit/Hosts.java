@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.cluster.placement.PlacementOperations;
@@ -12,6 +13,8 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.recovery.archive.SimulatedArchive;
 import io.pekkoraft.internal.store.replica.Mutations;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -36,7 +39,8 @@ final class Hosts {
 
   private static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(60);
 
-  private final Trace trace = new Trace(Integer.getInteger("sim.lines", 100));
+  private final Trace trace;
+  private final String namePrefix;
   private final int groups;
   private final World world;
   private final SplittableRandom random;
@@ -55,12 +59,14 @@ final class Hosts {
   private int seedCount = 3;
   private Optional<SimulatedArchive> archive = Optional.empty();
 
-  private Hosts(long seed, int groups) {
+  private Hosts(World world, Trace trace, String namePrefix, int groups) {
+    this.trace = trace;
+    this.namePrefix = namePrefix;
     this.groups = groups;
     this.oracle = new AvailabilityOracle(this);
     this.eventOracle = new EventOracle(this);
     this.commitOracle = new CommitOracle(this);
-    this.world = new World(seed, trace);
+    this.world = world;
     this.random = world.random();
     this.network = new HostNetwork(world);
     configure("pekko-raft.event-store.groups = " + groups);
@@ -75,7 +81,8 @@ final class Hosts {
    * Runs a story on hosts that are not started yet. A failure names the seed and the last events.
    */
   static Hosts run(long seed, int count, int groups, Consumer<Hosts> story) {
-    var hosts = new Hosts(seed, groups);
+    var trace = new Trace(Integer.getInteger("sim.lines", 100));
+    var hosts = new Hosts(new World(seed, trace), trace, "n", groups);
     IntStream.range(0, count).forEach(i -> hosts.add());
     var log = LoggedErrors.watch(hosts);
     var uuids = SeededUuids.install(seed);
@@ -105,6 +112,17 @@ final class Hosts {
     }
   }
 
+  /**
+   * Creates a second cluster in the same world, with the default settings and a network of its own.
+   *
+   * @param namePrefix the names of its hosts are this text and a number
+   */
+  Hosts anotherCluster(String namePrefix, int count, int groups) {
+    var other = new Hosts(world, trace, namePrefix, groups);
+    IntStream.range(0, count).forEach(i -> other.add());
+    return other;
+  }
+
   /** From their next start, the hosts have no seed nodes, and discover those that they reach. */
   void useDiscovery() {
     seedCount = 0;
@@ -131,7 +149,7 @@ final class Hosts {
   }
 
   Host add() {
-    all.add(new Host(this, all.size() + 1));
+    all.add(new Host(this, PeerId.of(namePrefix + (all.size() + 1))));
     return host(all.size());
   }
 
@@ -328,6 +346,11 @@ final class Hosts {
 
   Duration time() {
     return Duration.ofNanos(world.now());
+  }
+
+  /** The time that a correct wall clock shows. */
+  Instant wallTime() {
+    return Instant.EPOCH.plus(Node.START_MICROS, ChronoUnit.MICROS).plus(time());
   }
 
   Duration upTo(Duration longest) {

@@ -76,7 +76,7 @@ final class LoggedErrors extends TurboFilter {
     return FilterReply.DENY;
   }
 
-  private static boolean isMistake(Throwable thrown) {
+  static boolean isMistake(Throwable thrown) {
     return thrown != null
         && (MISTAKES.stream().anyMatch(type -> type.isInstance(thrown))
             || isMistake(thrown.getCause()));

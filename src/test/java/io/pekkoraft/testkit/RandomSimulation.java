@@ -36,6 +36,7 @@ enum RandomSimulation {
   LEDGERS(4, LedgerChaos::run),
   ARCHIVE_ON_HOSTS(3, ArchiveStories::chaos),
   CLOSING(1, StopStories::chaos),
+  DISASTERS(4, DisasterChaos::run),
 
   ARCHIVE(3, seed -> ArchiveSimulation.run(seed, seed % 2 == 0 ? 3 : 1, Duration.ofHours(10))),
   TWO_ARCHIVERS(1, seed -> new ArchiveChaosTest().prefixes(seed));

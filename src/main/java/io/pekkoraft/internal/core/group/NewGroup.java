@@ -22,9 +22,9 @@ import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotOutputStream;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
@@ -36,7 +36,6 @@ import org.apache.pekko.serialization.SerializationExtension;
  * @param former see {@link PeerIdentity#formerGroup}
  */
 public record NewGroup(String name, GroupId id, Configuration founders, GroupId former) {
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   /** The content of a snapshot. */
   public interface Content {
@@ -51,7 +50,8 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
 
   /** Never {@link GroupId#NONE}. */
   public static GroupId randomId() {
-    return GroupId.of(RANDOM.nextLong() | 1);
+    var random = UUID.randomUUID(); // Unlike other secure generators, the simulator seeds this one.
+    return GroupId.of((random.getMostSignificantBits() ^ random.getLeastSignificantBits()) | 1);
   }
 
   /** The content of a snapshot with this state, and without sessions. */

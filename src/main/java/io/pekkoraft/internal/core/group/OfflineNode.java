@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.LoggerFactory;
 
 /** Writes to the data directory of a node that is not running. The methods block. */
-public final class OfflineNode implements AutoCloseable {
+public final class OfflineNode implements FounderStorage {
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
   private final Path directory;
@@ -50,11 +50,12 @@ public final class OfflineNode implements AutoCloseable {
     this.settings = PeerSettings.create(system);
   }
 
+  @Override
   public ActorSystem<?> system() {
     return system;
   }
 
-  /** See {@link NewGroup#fromSnapshot}. */
+  @Override
   public void addFounder(
       NewGroup group, PeerId peer, LogPosition position, NewGroup.Content content)
       throws IOException {

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.core.common.util.PipelineStage;
 import io.pekkoraft.internal.core.common.values.BackupInfoValue;
 import io.pekkoraft.internal.core.common.values.BackupProgressValue;
 import io.pekkoraft.internal.core.common.values.RestoreResultValue;
+import io.pekkoraft.internal.core.group.OfflineNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -200,7 +201,8 @@ public final class Restore {
   private void writePeers(List<Path> directories, Map<String, RestoredSnapshot> opened) {
     try {
       for (var node = 0; node < directories.size(); node++) {
-        RestoredPeers.write(cluster, ids.get(node), directories.get(node), opened);
+        RestoredPeers.write(
+            cluster, ids.get(node), directories.get(node), opened, OfflineNode::new);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -8,8 +8,8 @@ import io.pekkoraft.internal.cluster.placement.node.PlacementFiles;
 import io.pekkoraft.internal.cluster.placement.node.PlacementSettings;
 import io.pekkoraft.internal.cluster.placement.node.PlacementStorage;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.group.FounderStorage;
 import io.pekkoraft.internal.core.group.NewGroup;
-import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.store.replica.NewStore;
 import io.pekkoraft.internal.store.replica.ReplicaStateMachine;
 import java.io.IOException;
@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /**
  * Writes all that a restored data directory has besides the databases of the event groups: its id,
@@ -32,9 +33,14 @@ public final class RestoredPeers {
    *
    * @param id of the directory. One that the cluster does not have gets no peers
    * @param snapshots of the plain groups and machine groups, by their names
+   * @param storage opens the journal in a directory
    */
   public static void write(
-      NewCluster cluster, String id, Path directory, Map<String, RestoredSnapshot> snapshots)
+      NewCluster cluster,
+      String id,
+      Path directory,
+      Map<String, RestoredSnapshot> snapshots,
+      Function<Path, FounderStorage> storage)
       throws IOException {
     FormatMarker.raise(directory, cluster.format());
     if (cluster.shape().isCluster()) {
@@ -47,7 +53,7 @@ public final class RestoredPeers {
     if (!cluster.has(id)) {
       return;
     }
-    try (var node = new OfflineNode(directory)) {
+    try (var node = storage.apply(directory)) {
       for (var name : cluster.groups().keySet()) {
         var group = cluster.groups().get(name);
         var founded = group.named(name);
@@ -66,12 +72,12 @@ public final class RestoredPeers {
     }
   }
 
-  private static NewGroup.Content tableOf(NewCluster cluster, OfflineNode node) {
+  private static NewGroup.Content tableOf(NewCluster cluster, FounderStorage node) {
     var state = new PlacementStateMachine.State(Optional.of(cluster.table()));
     return NewGroup.contentOf(node.system(), new PlacementStateMachine(), state);
   }
 
-  private static NewGroup.Content fenceOf(NewGroup group, OfflineNode node) {
+  private static NewGroup.Content fenceOf(NewGroup group, FounderStorage node) {
     return NewGroup.contentOf(
         node.system(), new ReplicaStateMachine(), NewStore.fenceOf(group.id()));
   }

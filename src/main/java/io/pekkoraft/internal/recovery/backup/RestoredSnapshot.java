@@ -2,8 +2,8 @@ package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.group.FounderStorage;
 import io.pekkoraft.internal.core.group.NewGroup;
-import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import java.io.IOException;
 import java.time.Instant;
@@ -36,7 +36,7 @@ public record RestoredSnapshot(BackupDirectory backup, String file, long highest
    * @param isFinal whether the snapshot has every command of the former group. The state machine
    *     then sees no restore, because none of its grants is in doubt. The indexes still jump ahead
    */
-  void addFounder(OfflineNode node, NewGroup founded, PeerId peer, Instant now, boolean isFinal)
+  void addFounder(FounderStorage node, NewGroup founded, PeerId peer, Instant now, boolean isFinal)
       throws IOException {
     var saved = Instant.parse(backup.manifest().time()).minus(SavedSnapshots.CLOCK_TOLERANCE);
     var start = NewStart.afterBackup(highestSaved, saved.toEpochMilli(), now.toEpochMilli());

@@ -5,6 +5,8 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.FounderStorage;
+import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveCut;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
@@ -25,6 +27,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,16 +130,28 @@ public final class Standby implements Job {
   }
 
   /**
+   * @param founders opens the journal in a directory
    * @param compactions runs the erasures
    * @param out gets the lines for the operator
    * @param progress of the load of a base backup. It may throw, to cancel the step
    */
   public record Environment(
       StoreFiles files,
+      Function<Path, FounderStorage> founders,
       SystemClock clock,
       Executor compactions,
       Consumer<String> out,
-      Consumer<BackupProgress> progress) {}
+      Consumer<BackupProgress> progress) {
+    /** Creates an environment that writes the journal to real files. */
+    public Environment(
+        StoreFiles files,
+        SystemClock clock,
+        Executor compactions,
+        Consumer<String> out,
+        Consumer<BackupProgress> progress) {
+      this(files, OfflineNode::new, clock, compactions, out, progress);
+    }
+  }
 
   /**
    * Locks the directory.
@@ -154,7 +169,8 @@ public final class Standby implements Job {
     this.scrub = new StandbyScrub(environment.clock());
     this.sincePoll = new Stopwatch(environment.clock());
     this.sinceFailure = new Stopwatch(environment.clock());
-    this.directory = new StandbyDirectory(options.directory(), archive.store());
+    this.directory =
+        new StandbyDirectory(options.directory(), archive.store(), environment.founders());
   }
 
   /** Shortens the later promotion; see {@link StandbyDirectory#rehearse}. */

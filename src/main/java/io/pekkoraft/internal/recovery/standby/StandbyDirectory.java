@@ -5,6 +5,7 @@ import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DirectoryLock;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.group.FounderStorage;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import io.pekkoraft.internal.recovery.backup.NewDirectory;
 import io.pekkoraft.internal.recovery.backup.NodeFile;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +54,7 @@ final class StandbyDirectory implements AutoCloseable {
   private final Path staged;
   private final Path result;
   private final ObjectStore archive;
+  private final Function<Path, FounderStorage> founders;
   private final NodeFile<Note> noteFile;
   private final boolean isFinished;
   private @Nullable DirectoryLock lock;
@@ -77,11 +80,12 @@ final class StandbyDirectory implements AutoCloseable {
   /**
    * @throws BackupException if the directory has other data, or another process uses it
    */
-  StandbyDirectory(Path directory, ObjectStore archive) {
+  StandbyDirectory(Path directory, ObjectStore archive, Function<Path, FounderStorage> founders) {
     this.path = directory.toAbsolutePath().normalize();
     this.staged = path.resolve(DataDirectory.UNFINISHED_RESTORE);
     this.result = staged.resolve(RESULT);
     this.archive = archive;
+    this.founders = founders;
     this.noteFile = NodeFile.in(staged.toString(), NOTE, Note.class);
     try {
       this.isFinished = mark().read().equals(Optional.of(archive.absoluteLocation()));
@@ -244,7 +248,7 @@ final class StandbyDirectory implements AutoCloseable {
   private void writePeers(NewCluster cluster, String id, Map<String, RestoredSnapshot> snapshots)
       throws IOException {
     DataDirectory.deleteTree(result);
-    RestoredPeers.write(cluster, id, result, snapshots);
+    RestoredPeers.write(cluster, id, result, snapshots, founders);
   }
 
   String token() {

@@ -65,7 +65,10 @@ public final class MemoryStore implements ObjectStore {
     write(
         () -> {
           var former = objects.put(name, bytes.toByteArray());
-          if (former != null && !Arrays.equals(former, bytes.toByteArray())) {
+          // Only the reports of a standby are ever replaced.
+          if (former != null
+              && !name.startsWith("standby/")
+              && !Arrays.equals(former, bytes.toByteArray())) {
             throw new AssertionError("The object " + name + " was replaced.");
           }
         });

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.recovery.archive;
 
+import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.io.IOException;
@@ -12,12 +13,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.setup.Setup;
 
-/**
- * The location to which simulated nodes write their archive, with its faults. The nodes must have
- * no machine group, because its snapshots are fetched by a call that blocks.
- */
+/** The location to which simulated nodes write their archive, with its faults. */
 public final class SimulatedArchive {
   /** So small that a round after an outage needs several pages and segments. */
   private static final int SEGMENT_BYTES = 16 << 10;
@@ -33,6 +32,7 @@ public final class SimulatedArchive {
   private final Map<String, AtomicReference<DurableWriteGate.Mark>> marks = new HashMap<>();
 
   private final List<Runnable> lateUploads = new ArrayList<>();
+  private final List<Runnable> repairs = new ArrayList<>();
 
   /**
    * The result of a restore.
@@ -58,6 +58,11 @@ public final class SimulatedArchive {
                 saved -> records.put(dataDirId, saved)),
         marks.computeIfAbsent(dataDirId, id -> new AtomicReference<>(DurableWriteGate.Mark.NONE)),
         SEGMENT_BYTES);
+  }
+
+  /** The location with all its faults, for the commands of an operator. */
+  public ObjectStore store() {
+    return store;
   }
 
   // Faults. Each lasts until heal().
@@ -89,6 +94,17 @@ public final class SimulatedArchive {
     store.objects = new TreeMap<>();
   }
 
+  /** Flips a bit of an object. */
+  public void corrupt(String name, RandomGenerator random) {
+    var original = intact.objects.get(name);
+    if (original.length > 0) {
+      var corrupt = original.clone();
+      corrupt[random.nextInt(corrupt.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+      intact.objects.put(name, corrupt);
+      repairs.add(0, () -> intact.objects.replace(name, corrupt, original));
+    }
+  }
+
   public void spoilListings() {
     store.isListed = name -> name.hashCode() % 2 == 0;
     store.listsDeleted = true;
@@ -101,6 +117,8 @@ public final class SimulatedArchive {
     store.isListed = name -> true;
     lateUploads.forEach(Runnable::run);
     lateUploads.clear();
+    repairs.forEach(Runnable::run);
+    repairs.clear();
   }
 
   // What a restore finds.

@@ -1,0 +1,60 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Slow;
+import org.junit.jupiter.api.Disabled;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Failovers and restores on simulated hosts keep the rules of the {@link DisasterOracle}. */
+@Tag("simulated")
+@Slow
+class DisasterSimulationTest {
+  @Test
+  @DisplayName("two planned failovers in a row lose nothing, also with another number of groups")
+  void twoPlannedFailovers() {
+    DisasterStories.twoPlannedFailovers(1);
+  }
+
+  @Test
+  @DisplayName(
+      "a forced promotion has all writes before its time, and shuts the former cluster out")
+  void forcedFailover() {
+    DisasterStories.forcedFailover(1);
+  }
+
+  @Test
+  @DisplayName("a cluster that was opened again is not replaced without force")
+  void reopenedCluster() {
+    DisasterStories.reopenedCluster(1);
+  }
+
+  @Test
+  @Disabled("A repeated promotion still returns the decision that was given up.")
+  @DisplayName("a promotion that was given up is not reported as lossless again")
+  void abandonedFailover() {
+    DisasterStories.abandonedFailover(1);
+  }
+
+  @Test
+  @Disabled("A standby does not learn of a requested erasure yet.")
+  @DisplayName("erased data is in no file of the promoted cluster")
+  void erasureBeforeFailover() {
+    DisasterStories.erasureBeforeFailover(1);
+  }
+
+  @Test
+  @DisplayName("a restore into another number of groups has all writes before its time")
+  void restoreIntoOtherGroups() {
+    DisasterStories.restoreIntoOtherGroups(1);
+  }
+
+  @Test
+  @Disabled("Most seeds find the two faults of the disabled stories.")
+  @DisplayName("random commands and faults break no rule, and a seed always gives the same run")
+  void chaos() {
+    assertThat(DisasterChaos.run(1).hash()).isEqualTo(DisasterChaos.run(1).hash());
+  }
+}

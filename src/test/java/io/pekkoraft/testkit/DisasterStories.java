@@ -1,0 +1,114 @@
+package io.pekkoraft.testkit;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Short stories for the rules of the {@link DisasterOracle}, so that no mutant depends on a lucky
+ * seed. Each story begins with one cluster under load.
+ */
+public final class DisasterStories {
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+  private DisasterStories() {}
+
+  /** A planned failover changes the number of groups, and a second one changes it back. */
+  public static void twoPlannedFailovers(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          for (var groups : List.of(2, 1)) {
+            var standby = operator.follow(operator.current(), groups, /* meetsInArchive= */ true);
+            operator.hosts.runFor(Duration.ofSeconds(3));
+            operator.failOverAsPlanned(standby);
+            standby.source.stop();
+          }
+        });
+  }
+
+  /** The former cluster only seems to be down. It must stop accepting writes within 30 s. */
+  public static void forcedFailover(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          var standby = operator.follow(operator.current(), 1, /* meetsInArchive= */ true);
+          operator.hosts.runFor(Duration.ofSeconds(7));
+          operator.promote(standby, /* isForced= */ true).stop();
+          operator.hosts.runFor(DisasterOracle.SHUT_OUT_DELAY.plusSeconds(3));
+        });
+  }
+
+  /** The cluster is closed and opened again, so a promotion must not trust its final segment. */
+  public static void reopenedCluster(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          var cluster = operator.current();
+          var standby = operator.follow(cluster, 1, /* meetsInArchive= */ true);
+          operator.require("ctl close", cluster.close());
+          operator.require("ctl open", cluster.open(/* isForced= */ false));
+          cluster.requireWrites();
+          operator.succeeds(standby.promote(/* isForced= */ false).result(), PATIENCE);
+          cluster.requireWrites();
+        });
+  }
+
+  /**
+   * The operator gives up a promoted standby, and later promotes it again. The command may refuse
+   * that, but it must not repeat its old report. A failover to a new standby then succeeds.
+   */
+  public static void abandonedFailover(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          var cluster = operator.current();
+          var standby = operator.follow(cluster, 1, /* meetsInArchive= */ true);
+          operator.failOverAsPlanned(standby).stop();
+          operator.require("ctl open --force", operator.goBackTo(cluster));
+          cluster.requireWrites();
+          standby.start();
+          operator.require("ctl close", cluster.close());
+          operator.succeeds(standby.promote(/* isForced= */ false).result(), PATIENCE);
+          operator.delete(standby);
+          operator.failOverAsPlanned(operator.follow(cluster, 1, /* meetsInArchive= */ true));
+        });
+  }
+
+  /** A customer is erased after the standby has stored the data, and a planned failover follows. */
+  public static void erasureBeforeFailover(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          var cluster = operator.current();
+          var standby = operator.follow(cluster, 1, /* meetsInArchive= */ true);
+          var erasure = operator.require("the customer's write", cluster.addCustomer());
+          operator.hosts.runFor(Duration.ofSeconds(2));
+          operator.require("ctl erase", erasure.get());
+          operator.failOverAsPlanned(standby);
+        });
+  }
+
+  /** The cluster is lost, and its archive is restored to a time into three groups. */
+  public static void restoreIntoOtherGroups(long seed) {
+    DisasterOperator.run(
+        seed,
+        2,
+        operator -> {
+          var cluster = operator.current();
+          operator.hosts.runFor(Duration.ofSeconds(4));
+          var time = operator.hosts.wallTime();
+          operator.hosts.runFor(Duration.ofSeconds(4));
+          cluster.destroy();
+          operator.finish(
+              operator.begin(
+                  cluster,
+                  new SimulatedStandby.Options(3, Optional.of(time), /* meetsInArchive= */ true)));
+        });
+  }
+}

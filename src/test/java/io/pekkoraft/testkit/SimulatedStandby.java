@@ -1,0 +1,269 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.MemoryStore;
+import io.pekkoraft.internal.recovery.archive.RestorePoint;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import io.pekkoraft.internal.recovery.standby.Coordination;
+import io.pekkoraft.internal.recovery.standby.Promotion;
+import io.pekkoraft.internal.recovery.standby.Standby;
+import io.pekkoraft.internal.recovery.standby.StandbyStatus;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The three machines of a standby or of a restore, and the commands {@code backup restore} and
+ * {@code backup promote} for them. The commands run the production {@link Standby} and {@link
+ * Promotion}, and pass what they would print to the {@link DisasterOracle}.
+ */
+final class SimulatedStandby {
+  static final int NODES = 3;
+
+  private static final Duration ERASE_WITHIN = Duration.ofDays(7);
+  private static final Duration PROMOTION_PAUSE = Duration.ofMillis(200);
+
+  /** Each switch to another thread costs time, and the nodes poll all the time. */
+  private static final double INTERLEAVING_OF_NODES = 0.1;
+
+  final DisasterCluster source;
+  final DisasterOracle.Failover oracle;
+  final List<Machine> machines = new ArrayList<>();
+
+  private final Hosts hosts;
+  private final String name;
+  private final Path root;
+  private final Options options;
+  private final ObjectStore coordination;
+  private final Instant createdAt;
+  private final List<SimulatedCommand<?>> promotions = new ArrayList<>();
+  private int directories;
+  private int lostDisks;
+
+  /**
+   * @param groups the number of event groups of the new cluster
+   * @param end the time to restore; empty to follow the archive
+   * @param meetsInArchive false to pass a new location as {@code --coordination}
+   */
+  record Options(int groups, Optional<Instant> end, boolean meetsInArchive) {}
+
+  /**
+   * @param root a real directory for the files that are not simulated
+   */
+  SimulatedStandby(DisasterCluster source, String name, Path root, Options options) {
+    this.source = source;
+    this.hosts = source.hosts;
+    this.name = name;
+    this.root = root;
+    this.options = options;
+    this.oracle = source.oracle.watch(name);
+    this.coordination = options.meetsInArchive() ? source.archive.store() : new MemoryStore();
+    this.createdAt = hosts.wallTime();
+    for (var number = 1; number <= NODES; number++) {
+      machines.add(new Machine(name + "-" + number));
+    }
+  }
+
+  /** A future node, on which {@code backup restore} runs. */
+  final class Machine {
+    private final String node;
+    private RestoredDirectory directory = newDirectory();
+    private Optional<SimulatedCommand<?>> command = Optional.empty();
+
+    private Machine(String node) {
+      this.node = node;
+    }
+
+    /** Runs the command, unless it is running. */
+    SimulatedCommand<?> start() {
+      if (!isRunning()) {
+        var started = new SimulatedCommand<Boolean>(hosts, node, this::restore);
+        directory.useBy(started);
+        command = Optional.of(started);
+        started.result().thenRun(SimulatedStandby.this::onNodeFinished);
+      }
+      return command.orElseThrow();
+    }
+
+    private boolean restore(SimulatedCommand<?> own) {
+      var target = RestoreTarget.of(List.of(directory.path())).withGroups(options.groups());
+      var standby =
+          new Standby(
+              new Archive(source.connect(own, source.archive.store(), INTERLEAVING_OF_NODES)),
+              new Coordination(source.connect(own, coordination, INTERLEAVING_OF_NODES)),
+              new Standby.Options(
+                  directory.path(),
+                  node,
+                  "",
+                  NODES,
+                  target,
+                  options.end().map(RestorePoint::at),
+                  ERASE_WITHIN),
+              new Standby.Environment(
+                  directory.files(),
+                  directory::openJournal,
+                  own.clock(),
+                  Runnable::run,
+                  own::print,
+                  progress -> {}));
+      try {
+        while (standby.step() instanceof Job.Next.After next) {
+          // Even a busy node takes some time, so that an endless loop does not stop the world.
+          own.sleep(next.delay().plusMillis(1));
+        }
+        return true;
+      } finally {
+        standby.close();
+      }
+    }
+
+    boolean isRunning() {
+      return command.filter(SimulatedCommand::isRunning).isPresent();
+    }
+
+    /** Whether the last command has said that the node can start. */
+    boolean isFinished() {
+      return command.filter(SimulatedCommand::hasSucceeded).isPresent();
+    }
+
+    void kill() {
+      command.ifPresent(SimulatedCommand::kill);
+    }
+
+    void losePower() {
+      kill();
+      hosts.record("FAULT " + node + " loses power");
+      directory.files().losePower();
+    }
+
+    void loseDisk() {
+      kill();
+      hosts.record("FAULT " + node + " gets an empty directory");
+      lostDisks++;
+      directory = newDirectory();
+      command = Optional.empty();
+    }
+  }
+
+  private RestoredDirectory newDirectory() {
+    return new RestoredDirectory(
+        root.resolve(name + "-" + ++directories),
+        hosts.world().random(),
+        hosts.host(1).process().system());
+  }
+
+  /** Runs {@code backup restore} on each machine on which it is not running. */
+  void start() {
+    hosts.record("OPERATOR backup restore for " + this + " of " + source + " with " + options);
+    machines.forEach(Machine::start);
+  }
+
+  /** Kills all commands. */
+  void stop() {
+    machines.forEach(Machine::kill);
+    promotions.forEach(SimulatedCommand::kill);
+  }
+
+  /** The guide tells the operator to stop the former cluster before a restored one starts. */
+  private void onNodeFinished() {
+    if (options.end().isPresent() && isFinished() && !oracle.hasReport()) {
+      oracle.reported(
+          new DisasterOracle.Report(
+              createdAt,
+              hosts.wallTime(),
+              createdAt,
+              options.end().get(),
+              Optional.empty(),
+              0,
+              /* isLossless= */ false,
+              /* warnsOfFormer= */ true));
+    }
+  }
+
+  SimulatedCommand<?> promote(boolean isForced) {
+    hosts.record("OPERATOR backup promote " + this + (isForced ? " --force" : ""));
+    var startedAt = hosts.wallTime();
+    var command =
+        new SimulatedCommand<Coordination.Decision>(
+            hosts,
+            name + "-promote",
+            own ->
+                new Promotion(
+                        new Archive(source.connect(own, source.archive.store(), 1)),
+                        new Coordination(source.connect(own, coordination, 1)),
+                        own.clock(),
+                        () -> own.sleep(PROMOTION_PAUSE))
+                    .run(isForced));
+    command
+        .result()
+        .thenAccept(
+            decision -> {
+              var report = reportOf(decision, startedAt);
+              command.print("promoted: " + report + " " + decision.losses());
+              oracle.reported(report);
+            })
+        .exceptionally(
+            failure -> {
+              if (command.hasSucceeded()) {
+                hosts.world().fail(failure);
+              }
+              return null;
+            });
+    promotions.add(command);
+    return command;
+  }
+
+  /** The values behind the lines that {@code backup promote} prints. */
+  private DisasterOracle.Report reportOf(Coordination.Decision decision, Instant startedAt) {
+    var state = decision.state();
+    return new DisasterOracle.Report(
+        startedAt,
+        hosts.wallTime(),
+        decision.cluster().time(),
+        state.cut().time(),
+        Optional.ofNullable(state.snapshots().machines().get("tickets")).map(it -> it.time()),
+        state.cut().offset(),
+        decision.losses().isEmpty(),
+        !decision.isFormerShutOut());
+  }
+
+  /** What {@code backup standby} shows; empty if that command fails. */
+  Optional<StandbyStatus> status() {
+    try {
+      return Optional.of(StandbyStatus.read(new Coordination(coordination), hosts.wallTime()));
+    } catch (BackupException e) {
+      return Optional.empty();
+    }
+  }
+
+  boolean isFollowing() {
+    return status().filter(it -> it.problems(Optional.empty()).isEmpty()).isPresent();
+  }
+
+  boolean isFinished() {
+    return machines.stream().allMatch(Machine::isFinished);
+  }
+
+  int lostDisks() {
+    return lostDisks;
+  }
+
+  List<RestoredDirectory> directories() {
+    return machines.stream().map(it -> it.directory).toList();
+  }
+
+  Options options() {
+    return options;
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}
