@@ -17,7 +17,6 @@ import io.pekkoraft.internal.recovery.backup.BackupScope;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.rocksdb.RocksDbDependency;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -91,7 +90,7 @@ public final class Node implements Extension {
         environment.isReal && Placement.hasDataDir(system)
             ? DataDirectory.of(system)
             : System.getProperty("java.io.tmpdir");
-    var machines = new MachineSnapshots(system, placement, Path.of(temporaryFiles));
+    var machines = new MachineSnapshots(system, placement, temporaryFiles);
     this.maintenance = store.map(it -> new StoreMaintenance(system, cluster, it, machines));
     BackupNode.get(system)
         .include(new BackupScope(placement, machines, maintenance.map(it -> it.eventGroups())));

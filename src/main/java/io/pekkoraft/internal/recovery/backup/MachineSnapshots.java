@@ -109,11 +109,11 @@ public final class MachineSnapshots {
    *
    * @param temporaryFiles the directory for the copies
    */
-  public MachineSnapshots(ActorSystem<?> system, Placement placement, Path temporaryFiles) {
+  public MachineSnapshots(ActorSystem<?> system, Placement placement, String temporaryFiles) {
     this.system = system;
     this.placement = placement;
     this.local = new LocalSnapshots(system);
-    this.temporaryFiles = temporaryFiles;
+    this.temporaryFiles = Path.of(temporaryFiles);
     this.mayBlock = RaftDispatchers.clients(system);
     this.takes =
         new TypedService<>(
