@@ -15,8 +15,8 @@ import java.util.function.Function;
  * disk, the state of the disk is unknown until it is read again. The WAL is therefore closed and
  * opened again. Operations wait until the WAL is open again, and fail if it can't be opened.
  *
- * <p>A failing commit takes this monitor while it holds that of its {@link GroupCommit}. So the WAL
- * must not be closed under this monitor, because closing waits for the commit.
+ * <p>A failing commit takes this monitor while it holds the lock of its {@link GroupCommit}. So the
+ * WAL must not be closed under this monitor, because closing waits for the commit.
  */
 final class ReopeningWal implements AutoCloseable {
   @FunctionalInterface
@@ -72,14 +72,18 @@ final class ReopeningWal implements AutoCloseable {
   private synchronized <T> CompletableFuture<T> useWhenOpen(
       Function<Wal, CompletableFuture<T>> operation) {
     var operationResult = new AtomicReference<CompletableFuture<T>>();
+    var opening = reopenIfDue();
     var walAfterStart =
-        reopenIfDue()
-            .thenApply(
-                wal -> {
-                  operationResult.set(start(operation, wal));
-                  return wal;
-                });
-    current = walAfterStart; // The next operation waits until this one has started.
+        opening.thenApply(
+            wal -> {
+              operationResult.set(start(operation, wal));
+              return wal;
+            });
+    // If the operation has already run on this thread and has failed the WAL, `current` is the next
+    // attempt to reopen it, and must not be replaced.
+    if (current == opening) {
+      current = walAfterStart; // The next operation waits until this one has started.
+    }
     return walAfterStart.thenCompose(wal -> operationResult.get());
   }
 

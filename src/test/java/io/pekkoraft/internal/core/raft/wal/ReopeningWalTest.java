@@ -11,11 +11,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -111,6 +116,47 @@ class ReopeningWalTest {
     }
     operations.forEach(JournalFixture::await);
     assertThat(order).containsExactly(0, 1, 2, 3, 4);
+  }
+
+  @Test
+  @DisplayName("a WAL that fails during the first operation after its reopening is reopened again")
+  void failsDuringFirstOperation() {
+    reopening.close();
+    var settings = new WalSettings(directory, JournalFixture.SMALL_SEGMENT_BYTES);
+    var failure = new WalException.Failed(directory.toString(), new IOException("on purpose"));
+    var onFailure = new AtomicReference<Consumer<WalException.Failed>>();
+    var openings = new AtomicInteger();
+    var tasks = new ArrayDeque<Runnable>();
+    var readers = new AtomicReference<Executor>(tasks::add);
+    reopening =
+        new ReopeningWal(
+            (failed, listener) -> {
+              if (openings.incrementAndGet() == 2) {
+                throw new WalException.NotOpened("on purpose", null);
+              }
+              onFailure.set(listener);
+              return Wal.open(
+                  settings, failed, JournalFixture.EXECUTORS, WalMetrics.NONE, listener);
+            },
+            task -> readers.get().execute(task),
+            Duration.ZERO,
+            errors::add);
+    onFailure.get().accept(failure);
+    tasks.remove().run();
+
+    // The third opening ends before the operation begins to wait for it, so the operation runs on
+    // the caller's thread. A write fails on that thread if no thread can be started for its commit.
+    readers.set(Runnable::run);
+    reopening.use(
+        wal -> {
+          readers.set(tasks::add);
+          onFailure.get().accept(failure);
+          return CompletableFuture.failedFuture(failure);
+        });
+    tasks.remove().run();
+
+    await(append(1));
+    assertThat(read()).containsExactly(1L);
   }
 
   @Test
