@@ -69,9 +69,10 @@
     <tests.later>slow</tests.later>
     <slow.skip>${maven.test.skip}</slow.skip>
     <!-- Tags with executions of their own, which the profiles add. There are few, because each new fork has to warm up. -->
-    <tests.apart>processes,packaged</tests.apart>
+    <tests.apart>processes,packaged,lincheck</tests.apart>
     <sim.skip>true</sim.skip>
     <processes.skip>true</processes.skip>
+    <lincheck.skip>true</lincheck.skip>
     <!-- More forks than cores, because the tests also wait for timeouts and other processes. -->
     <tests.forks>3</tests.forks>
     <format.phase>none</format.phase>
@@ -96,6 +97,7 @@
     <snakeyaml.version>2.4</snakeyaml.version>
     <mariadb.version>3.5.6</mariadb.version>
     <h2.version>2.3.232</h2.version>
+    <lincheck.version>3.7</lincheck.version>
   </properties>
 
   <dependencyManagement>
@@ -457,6 +459,19 @@
           <version>${snakeyaml.version}</version>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>org.jetbrains.lincheck</groupId>
+          <artifactId>lincheck</artifactId>
+          <version>${lincheck.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- Cluster Sharding brings ASM. Lincheck's newer version would replace it, also in the executable jar. -->
+            <exclusion>
+              <groupId>org.ow2.asm</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
       </dependencies>
     </profile>
     <profile>
@@ -480,7 +495,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn -Pfull verify adds mutants, processes, the browser, more seeds, the test of the jars and the check of the format. -->
+      <!-- mvn -Pfull verify adds mutants, Lincheck, processes, the browser, more seeds, the test of the jars and the check of the format. -->
       <id>full</id>
       <properties>
         <tests.full>true</tests.full>
@@ -488,9 +503,10 @@
         <tests.later>nothing</tests.later>
         <slow.skip>true</slow.skip>
         <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
-        <tests.apart>simulated,processes,packaged</tests.apart>
+        <tests.apart>simulated,processes,packaged,lincheck</tests.apart>
         <sim.skip>${maven.test.skip}</sim.skip>
         <processes.skip>${maven.test.skip}</processes.skip>
+        <lincheck.skip>${maven.test.skip}</lincheck.skip>
         <tests.forks>4</tests.forks>
         <format.phase>verify</format.phase>
       </properties>
@@ -505,10 +521,11 @@
         <tests.later>nothing</tests.later>
         <slow.skip>true</slow.skip>
         <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
-        <tests.apart>simulated,processes,packaged</tests.apart>
+        <tests.apart>simulated,processes,packaged,lincheck</tests.apart>
         <!-- .ci/run sets it, because it runs the simulations beside the other tests. -->
         <sim.skip>${maven.test.skip}</sim.skip>
         <processes.skip>${maven.test.skip}</processes.skip>
+        <lincheck.skip>${maven.test.skip}</lincheck.skip>
         <tests.forks>4</tests.forks>
         <format.phase>verify</format.phase>
       </properties>
@@ -525,6 +542,7 @@
         <slow.skip>true</slow.skip>
         <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
         <processes.skip>${maven.test.skip}</processes.skip>
+        <lincheck.skip>${maven.test.skip}</lincheck.skip>
       </properties>
     </profile>
     <profile>
@@ -838,6 +856,18 @@
             <configuration>
               <groups>simulated</groups>
               <skip>${sim.skip}</skip>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Lincheck attaches an agent that rewrites classes, also those of the JDK, so no other test may share its JVM. -->
+            <id>lincheck</id>
+            <phase>test</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <groups>lincheck</groups>
+              <skip>${lincheck.skip}</skip>
+              <forkCount>1</forkCount>
+              <includes><include>**/*LincheckTest.java</include></includes>
             </configuration>
           </execution>
           <execution>

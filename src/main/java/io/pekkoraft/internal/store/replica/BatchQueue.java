@@ -12,12 +12,18 @@ final class BatchQueue {
   private static final int BATCH_OVERHEAD = 200;
 
   private final LongSupplier maxBytes;
-  private final Set<ReplicaBinding> paused = new LinkedHashSet<>();
+  private final Set<Producer> paused = new LinkedHashSet<>();
   private List<Queued> batches = new ArrayList<>();
   private volatile long bytes;
 
   /** A batch, and the fence after it. */
   record Queued(ReplicaBinding source, Fence fence, Mutations mutations) {}
+
+  /** Stops adding batches while the queue is full. */
+  interface Producer {
+    /** Called when the full queue was emptied. Must not block. */
+    void caughtUp();
+  }
 
   BatchQueue(LongSupplier maxBytes) {
     this.maxBytes = maxBytes;
@@ -31,11 +37,11 @@ final class BatchQueue {
   }
 
   /** Whether the queue is full. If so, {@code source} is notified when it is emptied. */
-  boolean isFullFor(ReplicaBinding source) {
+  boolean isFullFor(Producer source) {
     return bytes >= maxBytes.getAsLong() && pause(source);
   }
 
-  private synchronized boolean pause(ReplicaBinding source) {
+  private synchronized boolean pause(Producer source) {
     if (bytes < maxBytes.getAsLong()) {
       return false;
     }
@@ -47,7 +53,7 @@ final class BatchQueue {
     var taken = batches;
     batches = new ArrayList<>();
     bytes = 0;
-    paused.forEach(ReplicaBinding::caughtUp);
+    paused.forEach(Producer::caughtUp);
     paused.clear();
     return taken;
   }

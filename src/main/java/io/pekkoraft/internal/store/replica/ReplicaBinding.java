@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * Connects one run of a peer to the data of its replica. After a failure it refuses everything, so
  * that no snapshot can cover a batch that was lost.
  */
-final class ReplicaBinding implements DiskState {
+final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private final Replica replica;
   private final LongSupplier spareBytes;
   private final Supplier<Copier> copier;
@@ -102,7 +102,8 @@ final class ReplicaBinding implements DiskState {
     return replica.isQueueFullFor(this);
   }
 
-  void caughtUp() {
+  @Override
+  public void caughtUp() {
     listener.ifPresent(Listener::caughtUp);
   }
 

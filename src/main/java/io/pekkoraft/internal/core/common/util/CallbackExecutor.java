@@ -8,6 +8,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.Extension;
@@ -24,13 +25,13 @@ import scala.concurrent.ExecutionContextExecutor;
  */
 final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private static final ExtensionKey<CallbackExecutor> ID =
-      new ExtensionKey<>(system -> new CallbackExecutor(system, "pekko-raft.client-dispatcher"));
+      new ExtensionKey<>(system -> create(system, "pekko-raft.client-dispatcher"));
 
   private static final Duration MAX_WAIT = Duration.ofMillis(10);
   private static final ThreadLocal<Burst> BURST = ThreadLocal.withInitial(Burst::new);
 
-  private final ActorSystem<?> system;
-  private final DispatcherSelector selector;
+  private final Supplier<ExecutionContextExecutor> dispatcher;
+  private final Executor afterMaxWait;
   private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
 
   /** The most recently started task; null once that task has emptied the queue. */
@@ -47,13 +48,30 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
    */
   private volatile boolean hasBacklog;
 
-  CallbackExecutor(ActorSystem<?> system, String dispatcherId) {
-    this.selector = DispatcherSelector.fromConfig(dispatcherId);
-    this.system = system;
+  /**
+   * @param afterMaxWait runs a task after {@link #MAX_WAIT}
+   * @param afterTermination runs the callbacks after {@link #terminated} was called
+   */
+  CallbackExecutor(
+      Supplier<ExecutionContextExecutor> dispatcher,
+      Executor afterMaxWait,
+      Executor afterTermination) {
+    this.dispatcher = dispatcher;
+    this.afterMaxWait = afterMaxWait;
+    this.afterTermination = afterTermination;
+  }
+
+  static CallbackExecutor create(ActorSystem<?> system, String dispatcherId) {
+    var selector = DispatcherSelector.fromConfig(dispatcherId);
     // A simulation has only one thread.
     var isSimulated = system.settings().setup().get(SystemClock.Provided.class).isPresent();
-    this.afterTermination = isSimulated ? Runnable::run : ForkJoinPool.commonPool();
-    system.getWhenTerminated().thenRun(this::terminated);
+    var executor =
+        new CallbackExecutor(
+            () -> system.dispatchers().lookup(selector),
+            task -> Timers.once(system.scheduler(), MAX_WAIT, task, RaftDispatchers.timers(system)),
+            isSimulated ? Runnable::run : ForkJoinPool.commonPool());
+    system.getWhenTerminated().thenRun(executor::terminated);
+    return executor;
   }
 
   /** The executor for the callbacks of clients. */
@@ -61,11 +79,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     return ID.apply(system);
   }
 
-  private ExecutionContextExecutor dispatcher() {
-    return system.dispatchers().lookup(selector);
-  }
-
-  private void terminated() {
+  /** Called when the actor system has terminated. */
+  void terminated() {
     // Set the flag first: if the loop misses a concurrent callback, execute() sees the flag.
     hasTerminated = true;
     drainAfterTermination();
@@ -128,7 +143,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     var task = new Task();
     var isStarted = current.compareAndSet(null, task);
     if (isStarted) {
-      dispatcher().execute(task);
+      dispatcher.get().execute(task);
     }
     return isStarted;
   }
@@ -165,7 +180,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   }
 
   private void scheduleBacklogCheck() {
-    Timers.once(system.scheduler(), MAX_WAIT, this::checkBacklog, RaftDispatchers.timers(system));
+    afterMaxWait.execute(this::checkBacklog);
   }
 
   private void checkBacklog() {
@@ -175,7 +190,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
       if (currentTask == null || currentTask.hasStarted) {
         var task = new Task();
         current.set(task);
-        dispatcher().execute(task);
+        dispatcher.get().execute(task);
       }
       scheduleBacklogCheck();
     } else {
@@ -189,6 +204,6 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   @Override
   public void reportFailure(Throwable cause) {
-    dispatcher().reportFailure(cause);
+    dispatcher.get().reportFailure(cause);
   }
 }

@@ -79,6 +79,6 @@ public final class RaftDispatchers {
    * further ones while tasks have to wait.
    */
   public static Executor newEntityExecutor(ActorSystem<?> system) {
-    return new CallbackExecutor(system, "pekko-raft.entity-dispatcher");
+    return CallbackExecutor.create(system, "pekko-raft.entity-dispatcher");
   }
 }

@@ -28,9 +28,9 @@ import scala.concurrent.BlockContext;
  * is unknown, and a later successful sync proves nothing about the earlier bytes. Those bytes have
  * to be read again, which happens when the WAL is reopened.
  *
- * <p>Lock order: a commit holds the monitor while it takes those of {@link ReopeningWal}, {@link
- * SegmentedLog} and {@link EventIndex}. Queuing a write takes only {@link #lock}, which is never
- * held during I/O.
+ * <p>Lock order: a commit holds {@link #commitLock} while it takes the monitors of {@link
+ * ReopeningWal}, {@link SegmentedLog} and {@link EventIndex}. Queuing a write takes only {@link
+ * #lock}, which is never held during I/O.
  */
 final class GroupCommit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
@@ -52,14 +52,17 @@ final class GroupCommit implements AutoCloseable {
     static final Queued NOTHING = new Queued(0, 0);
   }
 
-  private final SegmentedLog log;
+  private final String directory;
+  private final Log log;
   private final WalExecutors executors;
   private final Consumer<WalException.Failed> onFailure;
   private final AtomicLong syncedBatches = new AtomicLong();
   private final SyncSpeed syncSpeed = new SyncSpeed();
   private volatile boolean canWriterBlock = true;
 
-  // The monitor of this object is held during a commit. It guards the next two fields.
+  // This lock is held during a commit, and guards the next two fields. It is not a monitor, because
+  // Thread.holdsLock does not work under Lincheck, which checks this class.
+  private final ReentrantLock commitLock = new ReentrantLock();
   private WalMetrics metrics;
   private List<PendingWrite> currentBatch = List.of();
 
@@ -81,6 +84,19 @@ final class GroupCommit implements AutoCloseable {
       WalExecutors executors,
       WalMetrics metrics,
       Consumer<WalException.Failed> onFailure) {
+    this(log.directory().toString(), log::append, executors, metrics, onFailure);
+  }
+
+  /**
+   * @param directory names the journal in errors
+   */
+  GroupCommit(
+      String directory,
+      Log log,
+      WalExecutors executors,
+      WalMetrics metrics,
+      Consumer<WalException.Failed> onFailure) {
+    this.directory = directory;
     this.log = log;
     this.executors = executors;
     this.metrics = metrics;
@@ -138,7 +154,7 @@ final class GroupCommit implements AutoCloseable {
         return CompletableFuture.failedFuture(failure);
       }
       if (closed) {
-        return CompletableFuture.failedFuture(new WalException.Closed(log.directory().toString()));
+        return CompletableFuture.failedFuture(new WalException.Closed(directory));
       }
       queue.add(pendingWrite);
       if (!pendingWrite.isBarrier()) {
@@ -198,7 +214,16 @@ final class GroupCommit implements AutoCloseable {
     schedule(); // A new task instead of a loop, so that other tasks of the executor can run.
   }
 
-  private synchronized void commitWaiting() {
+  private void commitWaiting() {
+    commitLock.lock();
+    try {
+      commitAllBatches();
+    } finally {
+      commitLock.unlock();
+    }
+  }
+
+  private void commitAllBatches() {
     // Clears the interrupt flag during the commit, because an interrupt closes a FileChannel.
     boolean interrupted = Thread.interrupted();
     Deque<PendingWrite> pending = takeQueued();
@@ -208,7 +233,7 @@ final class GroupCommit implements AutoCloseable {
       }
     } catch (RuntimeException | Error e) { // For example, there is no memory left.
       pending.addAll(currentBatch);
-      failAll(pending, new WalException.Failed(log.directory().toString(), e));
+      failAll(pending, new WalException.Failed(directory, e));
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
@@ -217,7 +242,7 @@ final class GroupCommit implements AutoCloseable {
 
   /** Fails the journal because of an error outside of a write. */
   void fail(Throwable cause) {
-    failAll(new ArrayDeque<>(), new WalException.Failed(log.directory().toString(), cause));
+    failAll(new ArrayDeque<>(), new WalException.Failed(directory, cause));
   }
 
   /** Fails {@code pending} and the writes in the queue, so that none waits forever. */
@@ -282,7 +307,7 @@ final class GroupCommit implements AutoCloseable {
       try {
         write(pending);
       } catch (IOException | RuntimeException | Error e) {
-        batchFailure = new WalException.Failed(log.directory().toString(), e);
+        batchFailure = new WalException.Failed(directory, e);
         recordFailure(batchFailure);
         measure(WalMetrics::failed);
       }
@@ -291,7 +316,7 @@ final class GroupCommit implements AutoCloseable {
   }
 
   private void write(Deque<PendingWrite> pending) throws IOException {
-    Invariant.checkHeld(this);
+    Invariant.check(commitLock.isHeldByCurrentThread(), "a write must hold the commit lock");
     Invariant.check(!lock.isHeldByCurrentThread(), "the lock of the queue must be free during I/O");
     List<LogRecord> records = new ArrayList<>();
     long size = 0;
@@ -331,7 +356,7 @@ final class GroupCommit implements AutoCloseable {
       LOG.error(
           "The metrics of the journal in [{}] are turned off, because {} threw an exception. Writes"
               + " are not affected. Fix that class and restart the process.",
-          log.directory(),
+          directory,
           metrics.getClass().getName(),
           e);
       metrics = WalMetrics.NONE;
@@ -377,6 +402,12 @@ final class GroupCommit implements AutoCloseable {
       lock.unlock();
     }
     onFailure.accept(newFailure);
+  }
+
+  /** The destination of the batches; see {@link SegmentedLog#append}. */
+  @FunctionalInterface
+  interface Log {
+    void append(List<LogRecord> records) throws IOException;
   }
 
   /** Records that are written completely or not at all. */

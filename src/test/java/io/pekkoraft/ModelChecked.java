@@ -1,0 +1,17 @@
+package io.pekkoraft;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
+
+/**
+ * Marks a test class that uses {@link Interleavings}. These classes belong to the full tier, and
+ * run in a JVM of their own. The name of such a class must end with {@code LincheckTest}.
+ */
+@FullTier
+@Tag("lincheck")
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+public @interface ModelChecked {}
