@@ -59,7 +59,7 @@ public final class OfflineNode implements FounderStorage {
   public void addFounder(
       NewGroup group, PeerId peer, LogPosition position, NewGroup.Content content)
       throws IOException {
-    try (var snapshots = PeerStorage.snapshotsOf(group.name(), peer, settings).get()) {
+    try (var snapshots = PeerStorage.snapshotFilesOf(group.name(), peer, settings).get()) {
       append(group.name(), peer, List.of(group.fromSnapshot(peer, snapshots, position, content)));
     }
   }

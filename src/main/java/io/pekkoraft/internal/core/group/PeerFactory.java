@@ -129,9 +129,7 @@ public final class PeerFactory {
             () -> clock.wallMicros() / 1000,
             new SplittableRandom(
                 simulated.map(SimulatedRuntime::nextSeed).orElseGet(SEEDS::nextLong)),
-            simulated
-                .map(runtime -> runtime.snapshotsOf(group, id))
-                .orElseGet(() -> PeerStorage.snapshotsOf(group, id, settings)),
+            PeerStorage.snapshotsOf(system, group, id, settings),
             event -> {
               manualTime.ifPresent(peers -> peers.onEvent(event));
               system.eventStream().tell(new EventStream.Publish<>(event));

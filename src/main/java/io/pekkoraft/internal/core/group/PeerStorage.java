@@ -64,7 +64,13 @@ public final class PeerStorage {
 
   /** Supplies the peer's snapshot storage. It is opened on first use, because opening it blocks. */
   public static Supplier<SnapshotStorage> snapshotsOf(
-      String group, PeerId id, PeerSettings settings) {
+      ActorSystem<?> system, String group, PeerId id, PeerSettings settings) {
+    return SimulatedRuntime.of(system)
+        .map(runtime -> runtime.snapshotsOf(group, id))
+        .orElseGet(() -> snapshotFilesOf(group, id, settings));
+  }
+
+  static Supplier<SnapshotStorage> snapshotFilesOf(String group, PeerId id, PeerSettings settings) {
     return new Supplier<>() {
       private SnapshotStorage opened;
 

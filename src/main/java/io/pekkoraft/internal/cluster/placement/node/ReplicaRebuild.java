@@ -50,7 +50,7 @@ record ReplicaRebuild(
    */
   Compacted prepare(
       Recovered journal, PlacementTable table, Supplier<MovableStateMachine<?>> machine) {
-    try (var snapshots = PeerStorage.snapshotsOf(group, peer, settings).get()) {
+    try (var snapshots = PeerStorage.snapshotsOf(system, group, peer, settings).get()) {
       if (group.equals(PlacementTable.GROUP)) {
         return write(
             journal,
