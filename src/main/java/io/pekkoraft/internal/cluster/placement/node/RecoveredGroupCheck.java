@@ -103,6 +103,7 @@ final class RecoveredGroupCheck {
     if (isFounder && table.isMachineGroup(group)) {
       return foundMachineGroup(group, peer, id, table.isForming(group));
     }
+    var isMoveTarget = !table.groups().get(group).contains(dataDir);
     var rebuild = new ReplicaRebuild(system, group, peer, settings, id);
     return PeerStorage.edit(
             system,
@@ -117,7 +118,8 @@ final class RecoveredGroupCheck {
             journal ->
                 isFounder || belongsTo(journal, id)
                     ? CompletableFuture.completedStage(true)
-                    : eraseIfLed(group, peer, id));
+                    : eraseIfExpendable(
+                        group, peer, id, isMoveTarget && journal.identity().isEmpty()));
   }
 
   /**
@@ -149,19 +151,35 @@ final class RecoveredGroupCheck {
     return journal.identity().filter(identity -> identity.group().equals(id)).isPresent();
   }
 
-  private CompletionStage<Boolean> eraseIfLed(String group, PeerId peer, GroupId id) {
+  /**
+   * An outdated replica is kept until the new group has a leader, because it may be the last copy
+   * of the data.
+   *
+   * @param isNew whether a move adds the peer, and its journal is still empty. Such a peer does not
+   *     wait for a leader: if the group has lost its quorum, the recovery needs the peer's status
+   */
+  private CompletionStage<Boolean> eraseIfExpendable(
+      String group, PeerId peer, GroupId id, boolean isNew) {
+    CompletionStage<Boolean> isExpendable =
+        isNew ? CompletableFuture.completedStage(true) : isLed(group, id);
+    return isExpendable.thenCompose(
+        erases ->
+            erases
+                ? replicas
+                    .erase(group, peer, groups.settingsOf(group), machine)
+                    .thenApply(done -> true)
+                : CompletableFuture.completedStage(false));
+  }
+
+  private CompletionStage<Boolean> isLed(String group, GroupId id) {
     return groups
         .of(group)
         .admin()
         .status()
-        .thenCompose(
+        .thenApply(
             statuses ->
                 statuses.values().stream()
-                        .anyMatch(other -> other.isLeader() && other.groupId().equals(id))
-                    ? replicas
-                        .erase(group, peer, groups.settingsOf(group), machine)
-                        .thenApply(done -> true)
-                    : CompletableFuture.completedStage(false));
+                    .anyMatch(other -> other.isLeader() && other.groupId().equals(id)));
   }
 
   private static boolean failed(String group, Throwable failure) {
