@@ -56,6 +56,7 @@ final class Mutants {
             JournalMutants.all(),
             DeletionMutants.all(),
             UpkeepMutants.all(),
+            RecoveryMutants.all(),
             MoveMutants.all(),
             DowningMutants.all(),
             FoundingMutants.all(),

@@ -15,6 +15,8 @@ import io.pekkoraft.testkit.LedgerChaos;
 import io.pekkoraft.testkit.LedgerStories;
 import io.pekkoraft.testkit.NotificationChaos;
 import io.pekkoraft.testkit.NotificationStories;
+import io.pekkoraft.testkit.RecoveryStories;
+import io.pekkoraft.testkit.RepairCommandStories;
 import io.pekkoraft.testkit.ShelfLoad;
 import io.pekkoraft.testkit.StopStories;
 import io.pekkoraft.testkit.TimerChaos;
@@ -163,6 +165,14 @@ enum Story implements LongFunction<String> {
   SWITCHOVER(1, new UnitTests("projection.view.SwitchoverTest")),
   LEDGERS(12, seed -> LedgerChaos.run(seed)),
   SECOND_RELEASE(5, LedgerStories::secondRelease),
+  LAGGING_SURVIVOR(3, RecoveryStories::laggingSurvivor),
+  UNEQUAL_SURVIVORS(3, RecoveryStories::unequalSurvivors),
+  OUTDATED_RECOVERY_PLAN(1, RecoveryStories::outdatedPlan),
+  MOVE_WITHOUT_QUORUM(1, RecoveryStories::moveWithoutQuorum),
+  LOST_NODES_RETURN(2, RecoveryStories::lostNodesReturn),
+  WRITTEN_AFTER_PREVIEW(1, RepairCommandStories::writtenMeanwhile),
+  SNAPSHOT_OF_REPLACED_EVENT(1, RepairCommandStories::lateSnapshot),
+  NEEDED_SNAPSHOT(1, RepairCommandStories::neededSnapshot),
   UNREAD_DAMAGE(3, UpkeepStories::flippedBit),
   DIVERGENCE(1, UpkeepStories::divergence),
   BUSY_SCRUB(3, UpkeepStories::busyScrub),

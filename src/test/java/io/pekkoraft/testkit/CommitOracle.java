@@ -1,5 +1,6 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.Mutations.Stamp;
@@ -15,6 +16,7 @@ final class CommitOracle {
   private final Map<Integer, Long> lastBatches = new TreeMap<>();
   private BiConsumer<Mutations, Stamp> listener = (write, stamp) -> {};
   private BiConsumer<Integer, Mutations> batchListener = (group, batch) -> {};
+  private BiConsumer<LogPosition, Mutations> entryListener = (position, batch) -> {};
 
   CommitOracle(Hosts hosts) {
     this.hosts = hosts;
@@ -30,7 +32,16 @@ final class CommitOracle {
     batchListener = next;
   }
 
-  void applied(int group, Batch batch) {
+  /**
+   * Shows the listener a batch whenever any replica applies it. Unlike the other listeners, it also
+   * sees the batches whose numbers are used again after the recovery of a lost quorum.
+   */
+  void onEntry(BiConsumer<LogPosition, Mutations> next) {
+    entryListener = next;
+  }
+
+  void applied(int group, LogPosition position, Batch batch) {
+    entryListener.accept(position, batch.mutations());
     if (batch.number() > lastBatches.getOrDefault(group, 0L)) {
       lastBatches.put(group, batch.number());
       try {

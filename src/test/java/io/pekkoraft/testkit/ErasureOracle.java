@@ -82,6 +82,14 @@ final class ErasureOracle {
     return placesWith(text, contentOf(host));
   }
 
+  /** Each of the texts that a running host has, with the file or log that has it. */
+  List<String> placesWithAny(List<String> texts, Host host) {
+    var places = contentOf(host);
+    return texts.stream()
+        .flatMap(text -> placesWith(text, places).stream().map(place -> text + " in " + place))
+        .toList();
+  }
+
   private static List<String> placesWith(String text, Map<String, String> places) {
     return places.keySet().stream().filter(name -> places.get(name).contains(text)).toList();
   }

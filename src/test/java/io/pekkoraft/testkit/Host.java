@@ -86,6 +86,7 @@ final class Host {
   private io.pekkoraft.internal.node.Node node;
   private Config ownSettings = ConfigFactory.empty();
   private boolean savesTables = true;
+  private boolean isGivenUp;
   private Duration clockSkew = Duration.ZERO;
   private long stoodStillUntil = Long.MIN_VALUE;
 
@@ -218,10 +219,10 @@ final class Host {
     node.ready()
         .exceptionally(
             failure -> {
-              hosts.world().fail(failure);
+              refused(failure);
               return null;
             });
-    node.placement().refused().thenAccept(hosts.world()::fail);
+    node.placement().refused().thenAccept(this::refused);
     system
         .scheduler()
         .scheduleWithFixedDelay(
@@ -229,6 +230,12 @@ final class Host {
             RECLAIM_INTERVAL,
             () -> NodeStore.get(system).reclaimSpace(),
             system.executionContext());
+  }
+
+  private void refused(Throwable reason) {
+    if (!isGivenUp) {
+      hosts.world().fail(reason);
+    }
   }
 
   private Behavior<RaftEvent> onEvent(RaftEvent event) {
@@ -364,6 +371,18 @@ final class Host {
   /** A host that can't save a newer table goes on with the one that it has. */
   void setSavesTables(boolean saves) {
     savesTables = saves;
+  }
+
+  /**
+   * A host that the operator names as lost in a recovery may be refused by the others, and may run
+   * in a Pekko Cluster of its own.
+   */
+  void setGivenUp(boolean givenUp) {
+    isGivenUp = givenUp;
+  }
+
+  boolean isGivenUp() {
+    return isGivenUp;
   }
 
   void setClockSkew(Duration skew) {

@@ -196,7 +196,7 @@ final class Hosts {
     return table.groups().keySet().stream().filter(table::isMachineGroup).toList();
   }
 
-  private void awaitNoProblem() {
+  void awaitNoProblem() {
     var deadline = time().plus(SETTLE_TIMEOUT);
     for (var problem = problem(); problem.isPresent(); problem = problem()) {
       assertThat(time()).as(problem.get()).isLessThan(deadline);

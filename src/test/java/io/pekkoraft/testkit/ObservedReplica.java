@@ -5,6 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
@@ -39,7 +40,7 @@ final class ObservedReplica extends MovableStateMachine<Fence> {
       if (command instanceof Batch batch
           && batch.epoch() == fence.epoch()
           && batch.number() == fence.lastBatch() + 1) {
-        oracle.applied(number, batch);
+        oracle.applied(number, new LogPosition(context.term(), context.index()), batch);
       }
       return handler.handle(context, fence, command);
     };

@@ -245,6 +245,7 @@ final class PekkoClusterModel implements PekkoCluster, Members {
     if (cluster.isEmpty() && nodes.equals(List.of(address))) {
       hosts.running().stream()
           .filter(other -> Downing.get(other.process().system()).remainingLease().isPresent())
+          .filter(other -> other.isGivenUp() == host.isGivenUp())
           .forEach(
               holder -> holder.cluster().requireStopped(host + " founds a second Pekko Cluster"));
       enter(new ArrayList<>());

@@ -35,6 +35,8 @@ enum RandomSimulation {
   UPKEEP(3, UpkeepStories::chaos),
   LEDGERS(4, LedgerChaos::run),
   ARCHIVE_ON_HOSTS(3, ArchiveStories::chaos),
+  LOST_QUORUM(3, RecoveryStories::chaos),
+  REPAIR_COMMANDS(2, RepairCommandStories::chaos),
   CLOSING(1, StopStories::chaos),
   DISASTERS(4, DisasterChaos::run),
 

@@ -1,0 +1,116 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the recovery of a lost quorum and in the repair commands. */
+final class RecoveryMutants {
+  private static final String ONE_HISTORY =
+      "own: two groups of one history accept writes only after a warning";
+  private static final String ANNOUNCED = "own: a recovery loses only what its plan announces";
+  private static final String RISING = "own: fencing tokens rise across a recovery";
+  private static final String SERVICE = "own: the guide's procedure restores service";
+  private static final String EXACT = "own: a repair changes exactly what its preview says";
+
+  private static final String PLACEMENT = "internal/cluster/placement/";
+  private static final String OPERATIONS = PLACEMENT + "RecoveryOperations.java";
+  private static final String GROUP_CHECK = PLACEMENT + "node/RecoveredGroupCheck.java";
+  private static final String CLEANUP = "internal/ops/repair/CleanupRun.java";
+  private static final String SCHEMA = "internal/store/schema/";
+
+  private RecoveryMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.concat(ofRecovery(), ofRepairs());
+  }
+
+  private static Stream<Mutant> ofRecovery() {
+    return Stream.of(
+        mutant(
+            "a recovery goes on although a node that was not named does not answer",
+            ONE_HISTORY,
+            Story.OUTDATED_RECOVERY_PLAN,
+            edit(OPERATIONS, "if (!unnamed.isEmpty()) {", "if (lost.addAll(unnamed) && false) {")),
+        mutant(
+            "a data directory that a recovery has given up is used again",
+            ONE_HISTORY,
+            Story.LOST_NODES_RETURN,
+            edit(
+                PLACEMENT + "gossip/DataDirCheck.java",
+                "known.isAbandoned(dataDir.id())",
+                "false")),
+        mutant(
+            "a recovery accepts an outdated plan",
+            ANNOUNCED,
+            Story.OUTDATED_RECOVERY_PLAN,
+            edit(OPERATIONS, "!plan.id().equals(planId)", "false")),
+        mutant(
+            "a recovery plan promises a later log position than the replica has",
+            ANNOUNCED,
+            Story.LAGGING_SURVIVOR,
+            edit(
+                OPERATIONS,
+                "new LogPosition(replica.lastTerm(), replica.lastIndex())",
+                "new LogPosition(replica.lastTerm().next().next(), replica.lastIndex())")),
+        mutant(
+            "a recovery plan promises a later time than the replica has",
+            ANNOUNCED,
+            Story.LAGGING_SURVIVOR,
+            edit(
+                PLACEMENT + "LastWrites.java",
+                "Instant::ofEpochMilli",
+                "millis -> Instant.ofEpochMilli(millis + 10_000)")),
+        mutant(
+            "a recovery continues from the replica with the oldest data",
+            ANNOUNCED,
+            Story.UNEQUAL_SURVIVORS,
+            edit(
+                PLACEMENT + "plan/QuorumRecovery.java",
+                ".orElseThrow(), BY_DATA))",
+                ".orElseThrow(), BY_DATA.reversed()))")),
+        mutant(
+            "a recovered machine group uses the indexes of its lost entries again",
+            RISING,
+            Story.LAGGING_SURVIVOR,
+            edit(
+                "internal/core/group/NewGroup.java",
+                "NewStart.after(journal.highestNumber(), nowMillis)",
+                "LogIndex.of(journal.highestNumber() + 2)")),
+        mutant(
+            "the empty replica of a move waits for a leader that its group can't elect",
+            SERVICE,
+            Story.MOVE_WITHOUT_QUORUM,
+            edit(GROUP_CHECK, "isMoveTarget && journal.identity().isEmpty()", "false")));
+  }
+
+  private static Stream<Mutant> ofRepairs() {
+    return Stream.of(
+        mutant(
+            "a cleanup deletes an entity that was written after its preview",
+            EXACT,
+            Story.WRITTEN_AFTER_PREVIEW,
+            edit(CLEANUP, "entity.version().equals(versions.get(id))", "true")),
+        mutant(
+            "a cleanup deletes a durable state that was saved after its last check",
+            EXACT,
+            Story.WRITTEN_AFTER_PREVIEW,
+            edit(CLEANUP, "Optional.of(entity.version())", "Optional.empty()")),
+        mutant(
+            "a cleanup deletes one event more than its preview says",
+            EXACT,
+            Story.NEEDED_SNAPSHOT,
+            edit(CLEANUP, "lastEvent(entity) + 1,", "lastEvent(entity) + 2,")),
+        mutant(
+            "a cleanup drops the snapshot that an entity needs to recover",
+            EXACT,
+            Story.NEEDED_SNAPSHOT,
+            edit("internal/ops/repair/Consequences.java", "needed < firstEvent", "false")),
+        mutant(
+            "a snapshot of the old event is accepted after its replacement",
+            EXACT,
+            Story.SNAPSHOT_OF_REPLACED_EVENT,
+            edit(SCHEMA + "Replacement.java", "RepairFence.raise(keys, change);", "")));
+  }
+}

@@ -1,0 +1,77 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Slow;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the recovery of a lost quorum and the repair commands on simulated nodes. */
+@Tag("simulated")
+@Slow
+class RecoverySimulationTest {
+  @Test
+  @DisplayName("a recovery from a lagging replica loses only the writes that its plan announces")
+  void laggingSurvivor() {
+    RecoveryStories.laggingSurvivor(1);
+  }
+
+  @Test
+  @DisplayName("a recovery rejects an outdated plan, and nodes that still answer")
+  void outdatedPlan() {
+    RecoveryStories.outdatedPlan(1);
+  }
+
+  @Test
+  @DisplayName("the empty replica of an unfinished move does not block the recovery of its group")
+  void moveWithoutQuorum() {
+    RecoveryStories.moveWithoutQuorum(1);
+  }
+
+  @Test
+  @DisplayName("a group continues from the remaining replica with the newest data")
+  void unequalSurvivors() {
+    RecoveryStories.unequalSurvivors(1);
+  }
+
+  @Test
+  @DisplayName("nodes that a recovery has given up are refused when they return")
+  void lostNodesReturn() {
+    RecoveryStories.lostNodesReturn(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("the guide restores service after random recoveries, and the seed replays the run")
+  void randomRecoveries() {
+    assertThat(RecoveryStories.chaos(3).hash()).isEqualTo(RecoveryStories.chaos(3).hash());
+  }
+
+  @Test
+  @DisplayName("a deletion skips an entity that was written after its preview")
+  void writtenMeanwhile() {
+    RepairCommandStories.writtenMeanwhile(1);
+  }
+
+  @Test
+  @DisplayName("no snapshot includes a replaced event, and an erasure removes its old payload")
+  void lateSnapshot() {
+    RepairCommandStories.lateSnapshot(1);
+  }
+
+  @Test
+  @DisplayName("a snapshot that an entity needs is not dropped, and an undeletion brings it back")
+  void neededSnapshot() {
+    RepairCommandStories.neededSnapshot(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("random repairs change exactly what they say, and the seed replays the run")
+  void randomRepairs() {
+    assertThat(RepairCommandStories.chaos(1).hash())
+        .isEqualTo(RepairCommandStories.chaos(1).hash());
+  }
+}
