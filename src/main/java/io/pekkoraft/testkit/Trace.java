@@ -73,6 +73,7 @@ final class Trace {
             || name.startsWith("StreamSupervisor-")
             || name.startsWith("raft-client-")
             || name.startsWith("raft-eraser-")
+            || name.startsWith("raft-editor-")
         ? name.substring(0, name.indexOf('-'))
         : name;
   }
