@@ -270,6 +270,25 @@ class DurableWriteGateTest {
   }
 
   @Test
+  @DisplayName("a node stays closed if a promotion and then `ctl open` happen during its check")
+  void promotedDuringCheck() {
+    var overlaps = true;
+    for (var access = 1; overlaps; access++) {
+      var world = new DurableWriteGateTest();
+      var end = world.close();
+      Runnable promoteAndOpen =
+          () -> {
+            assertThat(world.stops.promote(end, "standby")).isTrue();
+            world.stops.resume(end.stop());
+          };
+
+      overlaps = world.interleave(access, world.node::isOpenAfterCheck, promoteAndOpen);
+
+      assertThat(world.node.isOpen()).as("at access %d", access).isFalse();
+    }
+  }
+
+  @Test
   @DisplayName("whenever `ctl open` and a promotion overlap, exactly one of them succeeds")
   void race() {
     for (var isOpenOuter : List.of(true, false)) {

@@ -77,24 +77,25 @@ class OrderlyStopTest {
     awaitValue(() -> backups.archive().orElseThrow().newest(), Optional::isPresent);
     var standby = follow(location);
 
-    // All nodes stop, and start again.
+    // An operator closes the cluster, and opens it again.
     write(1);
+    assertThat(ctl("close").exits(0).out()).contains("is closed for writes");
+    awaitValue(() -> ctl("status").out(), it -> it.contains("Closed for writes: n1, n2"));
+    assertThat(await(tickets.read(new Tickets.Count()))).isEqualTo(1);
+    ctl("open").exits(0);
+
+    // All nodes stop, and start again. The newest snapshot in the archive lacks the second command.
+    write(2);
     stopAllAtOnce();
-    assertThat(stops.newest()).as("the number of stops").isZero();
+    assertThat(stops.newest()).as("the number of stops").isOne();
     var restored = NODES.stream().map(it -> directory.resolve("restored").resolve(it).toString());
     Shell.run(
             Stream.concat(Stream.of("backup", "restore", location), restored)
                 .toArray(String[]::new))
         .exits(0);
     start("former");
-    write(2);
+    write(3);
     Shell.run("backup", "promote", location).exits(1);
-
-    // An operator closes the cluster, and opens it again.
-    assertThat(ctl("close").exits(0).out()).contains("is closed for writes");
-    awaitValue(() -> ctl("status").out(), it -> it.contains("Closed for writes: n1, n2"));
-    assertThat(await(tickets.read(new Tickets.Count()))).isEqualTo(2);
-    ctl("open").exits(0);
 
     // A forced promotion is given up.
     stops.promoteByForce("standby");
@@ -105,7 +106,7 @@ class OrderlyStopTest {
     awaitValue(
         () -> Shell.run("backup", "standby", location, "--max-lag", "1m").out(),
         it -> it.contains("All nodes follow"));
-    write(3);
+    write(4);
     ctl("close").exits(0);
     Shell.run("backup", "promote", location).exits(0);
     await(standby).exits(0);
@@ -114,14 +115,14 @@ class OrderlyStopTest {
       nodes.kill(name);
     }
     start("standby"); // The operator has forgotten to change the archive's location.
-    write(4);
+    write(5);
 
-    // The shutdown at the beginning has archived the event and the command.
+    // The shutdown of all nodes has archived the second event and the second command.
     for (var name : NODES) {
       nodes.kill(name);
     }
     start("restored");
-    write(2);
+    write(3);
   }
 
   private CompletableFuture<Shell.Outcome> follow(String location) {
