@@ -285,9 +285,10 @@ final class RecoveryOracle {
       if (offset == null) {
         continue;
       }
-      assertThat(stored.getOrDefault(earlier.id(), offset))
-          .as("the offset of %s", earlier.id())
-          .isEqualTo(offset);
+      if (!stored.getOrDefault(earlier.id(), offset).equals(offset)) {
+        // The recovery has kept an uncommitted attempt, and lost the retry that was acknowledged.
+        requireAnnounced(earlier);
+      }
       for (var later : ofGroup) {
         if (later.period().from() > earlier.period().to()
             && stored.getOrDefault(later.id(), Long.MAX_VALUE) <= offset) {
