@@ -260,7 +260,10 @@ final class PekkoClusterModel implements PekkoCluster, Members {
     }
     for (var member : cluster) {
       if (member.self.equals(target)) {
-        member.requireStopped(host + " takes over");
+        // A node that a recovery has given up holds its lease from another placement group.
+        if (member.host.isGivenUp() == host.isGivenUp()) {
+          member.requireStopped(host + " takes over");
+        }
         member.status = Status.DOWN;
       }
     }
