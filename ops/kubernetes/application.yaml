@@ -1,6 +1,6 @@
 # The reference application (samples/) on three or more pods with a volume each. Its image has sh,
-# curl and the jars in /app. Requires the secrets shop-admin, shop-archive and shop-tls: see
-# docs/operations/kubernetes.md.
+# curl, the jars in /app, and the command line as /tool/pekko-raft.jar. Requires the secrets
+# shop-admin, shop-archive and shop-tls: see docs/operations/kubernetes.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -257,3 +257,64 @@ spec:
         accessModes: [ReadWriteOncePod]
         resources:
           requests: { storage: 20Gi }
+---
+# The restore drill: see docs/operations/backup.md. It reads only the archive, and stores its result
+# there, so that no pod of the cluster gets restored data.
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: shop-drill
+spec:
+  schedule: "30 2 * * *"
+  concurrencyPolicy: Forbid
+  # A finished pod keeps its volume, which has restored data if the pod was killed.
+  successfulJobsHistoryLimit: 0
+  jobTemplate:
+    spec:
+      # A repetition could pass with an older base backup, and end the alert before anybody saw it.
+      backoffLimit: 0
+      activeDeadlineSeconds: 79200
+      ttlSecondsAfterFinished: 86400
+      template:
+        metadata:
+          labels: { app: shop-drill }
+        spec:
+          # For a role that gives access to the bucket.
+          serviceAccountName: shop
+          restartPolicy: Never
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 10001
+            runAsGroup: 10001
+            fsGroup: 10001
+            seccompProfile: { type: RuntimeDefault }
+          containers:
+            - name: drill
+              image: registry.example.com/shop:1.0.0
+              command: [java, -XX:MaxRAMPercentage=45, -XX:+ExitOnOutOfMemoryError, -jar, /tool/pekko-raft.jar]
+              args: [backup, verify, --restore, --scratch-dir=/scratch, $(ARCHIVE)]
+              envFrom:
+                - secretRef: { name: shop-archive }
+              env:
+                - { name: MALLOC_ARENA_MAX, value: "2" }
+              resources:
+                requests: { cpu: "1", memory: 1Gi }
+                limits: { memory: 1Gi }
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: { drop: [ALL] }
+              volumeMounts:
+                - { name: scratch, mountPath: /scratch }
+                - { name: tmp, mountPath: /tmp }
+          volumes:
+            # It must hold the largest event group. Kubernetes deletes it with the pod.
+            - name: scratch
+              ephemeral:
+                volumeClaimTemplate:
+                  spec:
+                    accessModes: [ReadWriteOncePod]
+                    resources:
+                      requests: { storage: 20Gi }
+            - name: tmp
+              emptyDir: { sizeLimit: 256Mi }

@@ -192,6 +192,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftBackupOld", job="shop"}', value: 1}
 
+  - name: a restore drill has never run, which matters only with an archive
+    interval: 4m
+    input_series:
+      - series: 'pekko_raft_archive_age_seconds{job="shop", instance="n1"}'
+        values: 5+0x410
+      - series: 'pekko_raft_archive_drill_time_seconds{job="shop", instance="n1"}'
+        values: NaN
+      - series: 'pekko_raft_archive_age_seconds{job="drilled", instance="n1"}'
+        values: 5+0x410
+      - series: 'pekko_raft_archive_drill_time_seconds{job="drilled", instance="n1"}'
+        values: 1+0x410
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 25h
+        exp_samples: []
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 27h
+        exp_samples:
+          - {labels: '{alertname="RaftRestoreDrillMissing", job="shop"}', value: 1}
+
   - name: restore drills stop
     interval: 1m
     input_series:

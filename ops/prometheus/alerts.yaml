@@ -80,15 +80,23 @@ groups:
         expr: max by (job) (pekko_raft_archive_drill_failed) > 0
         labels: {severity: critical}
         annotations:
-          summary: "The archive does not restore the running store. `ctl status` says what the drill has found."
+          summary: "The restore drill could not restore the archive. `ctl status` says what the drill has found."
           runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#a-restore-drill-has-failed
       - alert: RaftRestoreDrillOld
-        # Silent until the first drill. Adapt the age to pekko-raft.archive.base-interval plus a day.
+        # Adapt the age to the schedule of `pekko-raft backup verify --restore`.
         expr: time() - max by (job) (pekko_raft_archive_drill_time_seconds) > 8 * 86400
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The last restore drill is {{ $value | humanizeDuration }} old."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
+      - alert: RaftRestoreDrillMissing
+        # The cluster has an archive, but no drill has ever run. A daily schedule gets time for its first run.
+        expr: count by (job) (pekko_raft_archive_age_seconds >= 0) unless count by (job) (pekko_raft_archive_drill_time_seconds > 0)
+        for: 26h
+        labels: {severity: warning}
+        annotations:
+          summary: "No restore drill has ever tested the archive. Schedule `pekko-raft backup verify --restore`."
           runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
       - alert: RaftErasureOverdue
         expr: pekko_raft_erasure_overdue_seconds > 0

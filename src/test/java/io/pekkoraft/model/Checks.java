@@ -4,7 +4,6 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Marker;
-import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.model.Entity.Event;
 import io.pekkoraft.model.Entity.Reply;
 import io.pekkoraft.model.Entity.State;
@@ -16,6 +15,7 @@ import io.pekkoraft.projection.ViewRow;
 import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
+import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -233,7 +233,9 @@ record Checks(Nodes nodes, Model model) {
 
   private void restoreDrill() throws Exception {
     var archive = nodes.ask(node -> RaftStore.get(node).backups().archive().orElseThrow());
-    assertThat(archive.lastDrill().flatMap(RestoreDrill::failure)).isEmpty();
+    if (archive.newest().isPresent()) {
+      Shell.run("backup", "verify", "--restore", archive.location()).exits(0);
+    }
   }
 
   /** The files in all data directories that have a text. */

@@ -168,15 +168,20 @@ final class ArchiveMutants {
             Story.ARCHIVE_LOCATION,
             in("OwnershipCheck", "if (newest.isEmpty() ||", "if (true ||")),
         mutant(
-            "the drill compares only the numbers of keys",
+            "the drill does not read the restored records",
             DRILL,
             Story.DRILL,
-            in("Fingerprint", "return isEqual ?", "return true ?")),
+            in("ScratchRestore", "Exporter.readAll(handle, share -> advance(0));", "")),
         mutant(
-            "the drill keeps deleted data on a node after its deadline",
+            "a failed drill requests no base backup",
             DRILL,
             Story.DRILL,
-            in("Drill", "now().isAfter(oldestDeletion.plus(node.eraseWithin()))", "false")),
+            in("DrillReportTask", "recorded.withBaseRequestedIn(own.number())", "recorded")),
+        mutant(
+            "the archiver reads only the newest report of a drill",
+            DRILL,
+            Story.DRILL,
+            in("DrillReportTask", "number > 0;", "number > 0 && number == last;")),
         mutant(
             "a base that has failed its drill replaces the older ones",
             DRILL,

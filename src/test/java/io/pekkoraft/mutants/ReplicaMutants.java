@@ -90,14 +90,6 @@ final class ReplicaMutants {
             Story.REPLICA_FILES,
             edit(RETENTION, "!backlog.hasAnyThrough(archivedThrough)", "true")),
         mutant(
-            "a page of a view is used without its checksum",
-            "own: an export has exactly the data of its view",
-            Story.COMPRESSED_PAGES,
-            edit(
-                PACKAGE + "CompressedPage.java",
-                "Checksum.of(plain) != bytes.buffer().getInt(Integer.BYTES)",
-                "false")),
-        mutant(
             "a removed replica is taken to have missed no deletion",
             ERASURE,
             Story.NODE_STORE,

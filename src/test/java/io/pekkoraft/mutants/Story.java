@@ -129,7 +129,7 @@ enum Story implements LongFunction<String> {
   CRASH_AFTER_COPY(10, StoreStories::crashAfterCopy),
   COPIES(1, new UnitTests("store.transfer.CopyTest")),
   REPLICA_FILES(1, new UnitTests("store.replica.ReplicaCopyTest")),
-  COMPRESSED_PAGES(1, new UnitTests("store.replica.CompressedPageTest")),
+
   NODE_STORE(1, new UnitTests("store.replica.NodeStoreTest")),
   WRITER(1, new UnitTests("store.writer.EventWriterTest")),
   FENCING(1, new UnitTests("store.writer.FencingTest")),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.TestMatrix;
 import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -238,26 +239,23 @@ class ShopGrowthTest {
   @EnabledIf("isLarge")
   @DisplayName("a base of the full store passes its restore drill")
   void base() throws Exception {
-    var first = cluster.poll(this::lastDrill, JsonNode::isObject);
+    var first = cluster.poll(this::lastBackup, JsonNode::isObject);
     cluster.poll(() -> leader().ctl("request-base"), it -> it.exitCode() == 0);
-    var drill =
-        awaitValue(
-            Duration.ofMinutes(4 + SIZE.bytes() / 500_000_000), // A drill shows no progress.
-            () -> {
-              cluster.runFor(SIZE.pollInterval());
-              cluster.reportProgress(
-                  "no new drill yet; the archive has %d MB",
-                  megabytesIn(Path.of(archive.location())));
-              return lastDrill();
-            },
-            it -> it.isObject() && !it.equals(first));
+    awaitValue(
+        Duration.ofMinutes(4 + SIZE.bytes() / 500_000_000), // A base shows no progress.
+        () -> {
+          cluster.runFor(SIZE.pollInterval());
+          cluster.reportProgress(
+              "no new base yet; the archive has %d MB", megabytesIn(Path.of(archive.location())));
+          return lastBackup();
+        },
+        it -> it.isObject() && !it.equals(first));
+    Shell.run("backup", "verify", "--restore", archive.location()).exits(0);
     endStep("base and drill");
-
-    assertThat(drill.hasNonNull("failure")).as("%s", drill).isFalse();
   }
 
-  private JsonNode lastDrill() throws Exception {
-    return archive.status().path("lastDrill");
+  private JsonNode lastBackup() throws Exception {
+    return cluster.admin("/raft/cluster").json().path("lastBackup");
   }
 
   @Test

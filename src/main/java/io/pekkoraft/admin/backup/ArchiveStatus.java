@@ -43,9 +43,7 @@ public interface ArchiveStatus {
    */
   Optional<String> problem();
 
-  /**
-   * The result of the last test restore, which follows each base backup; empty before the first.
-   */
+  /** The result of the last {@code pekko-raft backup verify --restore}; empty before the first. */
   Optional<RestoreDrill> lastDrill();
 
   /**

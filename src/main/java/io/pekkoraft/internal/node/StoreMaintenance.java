@@ -10,9 +10,8 @@ import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
 import io.pekkoraft.internal.recovery.backup.EventGroups;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
-import io.pekkoraft.internal.recovery.backup.ScratchSpace;
 import io.pekkoraft.internal.store.replica.NodeStore;
-import io.pekkoraft.internal.store.transfer.ReadHandleService;
+import io.pekkoraft.internal.store.transfer.WriterPauses;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -22,7 +21,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class StoreMaintenance {
   private final EventGroups eventGroups;
-  private final Optional<ScratchSpace> scratch;
+
   private final Optional<ArchiveNode> archive;
   private final ClusterErasure erasure;
   private final OutvotedFiles outvotedFiles;
@@ -36,10 +35,10 @@ public final class StoreMaintenance {
         new EventGroups(
             placement,
             store.writers(),
-            new ReadHandleService(system, placement.node(), store.writers(), store.scrub()),
+            new WriterPauses(system, placement.node(), store.writers()),
             store.checkpoints(),
             machines);
-    this.scratch = store.replicas().map(own -> ScratchSpace.of(system, own));
+    store.replicas().ifPresent(NodeStore::deleteFormerScratchSpace);
     this.archive =
         store
             .settings()
@@ -51,20 +50,13 @@ public final class StoreMaintenance {
                         settings,
                         eventGroups,
                         client,
-                        scratch,
                         store.durableGate(),
                         cluster.ready()));
 
     var withFiles = store.replicas().filter(NodeStore::hasFiles);
     var ownErasure = Erasure.get(system);
     withFiles.ifPresent(
-        own ->
-            ownErasure.start(
-                own,
-                client,
-                store.scrub().orElseThrow(),
-                store.checkpoints(),
-                scratch.orElseThrow()));
+        own -> ownErasure.start(own, client, store.scrub().orElseThrow(), store.checkpoints()));
     this.erasure = new ClusterErasure(placement, withFiles.map(own -> ownErasure));
     this.outvotedFiles =
         new OutvotedFiles(
@@ -93,11 +85,6 @@ public final class StoreMaintenance {
 
   public ClusterErasure erasure() {
     return erasure;
-  }
-
-  /** Empty on a node without a data directory. */
-  public Optional<ScratchSpace> scratch() {
-    return scratch;
   }
 
   public OutvotedFiles outvotedFiles() {

@@ -132,9 +132,8 @@ public final class Backups {
    * pekko-raft.archive.retention}.
    *
    * @return completes when the archive has recorded the request, which then outlasts restarts. The
-   *     base follows in the background, and then its {@linkplain ArchiveStatus#lastDrill drill}.
-   *     Fails with a {@link BackupException} if the archive is off, or no node writes it at
-   *     present, or after 10 s
+   *     base follows in the background. Fails with a {@link BackupException} if the archive is off,
+   *     or no node writes it at present, or after 10 s
    */
   public CompletionStage<ArchiveStatus> requestBase() {
     return withArchive(ArchiveNode::requestBase);

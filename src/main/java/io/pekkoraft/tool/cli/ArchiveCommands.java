@@ -3,10 +3,10 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.admin.backup.RestoreDrill;
+import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi.Closing;
-import io.pekkoraft.internal.ops.adminapi.ArchiveApi.RangesRequest;
-import io.pekkoraft.internal.ops.adminapi.ArchiveApi.Reply;
+import io.pekkoraft.internal.recovery.archive.UndeleteRequest;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +58,10 @@ final class ArchiveCommands {
                 .map(" "::concat)
                 .collect(Collectors.joining()),
         "Last restore drill: "
-            + archive.lastDrill().map(ArchiveCommands::describe).orElse("none."));
+            + archive
+                .lastDrill()
+                .map(ArchiveCommands::describe)
+                .orElse("none. Schedule `pekko-raft backup verify --restore`."));
   }
 
   private static String describe(RestoreDrill drill) {
@@ -82,38 +85,27 @@ final class ArchiveCommands {
     }
   }
 
-  /** Repeats a request until the node has read what it needs. */
-  static Reply ask(CtlCommand ctl, ProgressBar progress, String action, Object request) {
-    return progress.of(
-        listener -> {
-          while (true) {
-            var reply =
-                ctl.endpoints(TIMEOUT)
-                    .post("/raft/archive/" + action, request, Reply.class)
-                    .value();
-            if (reply.pending().isEmpty()) {
-              return reply;
-            }
-            listener.accept(reply.pending().get());
-          }
-        });
-  }
-
   @Command(
       name = "archive",
       description = "Lists the times that the cluster's archive can restore.")
   static final class Ranges extends CtlCommand.Subcommand {
-    @Option(names = "--verify", description = "Lets the node read and check the whole archive.")
+    @Option(
+        names = "--verify",
+        description = "Reads and checks the whole archive, from this machine.")
     private boolean verifies;
 
+    @Mixin private ClusterArchive archive;
     @Mixin private ProgressBar progress;
 
     @Override
     public Integer call() {
       var ranges =
-          ask(ctl, progress, "ranges", new RangesRequest(Optional.of(verifies)))
-              .ranges()
-              .orElseThrow();
+          verifies
+              ? archive.read(ctl, planner -> progress.of(planner::verify))
+              : ctl.endpoints(TIMEOUT)
+                  .post("/raft/archive/ranges", Map.of(), ArchiveApi.Ranges.class)
+                  .value()
+                  .ranges();
       return ctl.show(ranges, () -> print(ranges, verifies, ctl.out()));
     }
   }
@@ -134,7 +126,7 @@ final class ArchiveCommands {
           () ->
               ctl.println(
                   "A new base backup is requested. When it is complete, `pekko-raft ctl status`"
-                      + " shows its restore drill."));
+                      + " shows it as the last backup."));
     }
   }
 
@@ -222,18 +214,19 @@ final class ArchiveCommands {
     @Option(names = "--force", description = "Also brings back payloads that were replaced since.")
     private boolean forces;
 
+    @Mixin private ClusterArchive archive;
+    @Mixin private ScratchDirectory scratch;
     @Mixin private ProgressBar progress;
 
     @Override
     public Integer call() {
+      var entity = archive.entity(ctl, scratch, progress, qualified(id), time);
+      var request = new UndeleteRequest(entity.undelete(0), entity.replacedAt(), forces);
       var result =
-          ask(
-                  ctl,
-                  progress,
-                  "undelete",
-                  new ArchiveApi.UndeleteRequest(namespace, id, time, forces))
-              .undeleted()
-              .orElseThrow();
+          ctl.endpoints(TIMEOUT)
+              .postBytes(
+                  "/raft/archive/undelete", RaftCbor.write(request), UndeleteRequest.Result.class)
+              .value();
       return ctl.show(
           result,
           () ->

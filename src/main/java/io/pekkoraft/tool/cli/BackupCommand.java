@@ -8,6 +8,7 @@ import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
+import io.pekkoraft.internal.recovery.archive.ScratchRestore;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
@@ -16,11 +17,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -148,14 +151,43 @@ final class BackupCommand {
       name = "verify",
       description = "Checks that a backup or archive is complete and matches its checksums.")
   static final class Verify extends Subcommand {
+    @Option(
+        names = "--restore",
+        description =
+            "Runs the restore drill: restores the newest state of each event group into a scratch"
+                + " directory, and reads all of it. An archive keeps the result, for `ctl status`.")
+    private boolean restores;
+
+    @Mixin private ScratchDirectory scratch;
+
+    private <T> T drill(Function<ScratchRestore, T> drill) {
+      return scratch.use(
+          space -> progress.of(listener -> drill.apply(new ScratchRestore(space, listener))));
+    }
+
     @Override
     public void run() {
-      if (isArchive()) {
+      if (restores && isArchive()) {
+        try (var archive = Archive.at(location)) {
+          var time = drill(it -> it.drill(archive, InstantSource.system()));
+          println(
+              "The restore drill has passed: the archive restores the event store as of "
+                  + time
+                  + ".");
+        }
+      } else if (isArchive()) {
         var ranges = progress.of(listener -> Backups.verifyArchive(location, listener));
         ArchiveCommands.print(ranges, true, out());
       } else {
         var backup = progress.of(listener -> Backups.verify(Path.of(location), listener));
         println("The backup in [" + location + "] is intact: " + describe(backup) + ".");
+        if (restores) {
+          var time = drill(it -> it.drill(BackupDirectory.open(Path.of(location))));
+          println(
+              "The restore drill has passed: the backup restores the event store as of "
+                  + time
+                  + ".");
+        }
       }
     }
   }

@@ -105,6 +105,11 @@ final class Endpoints {
     return ask(new Request(true, path, AdminJson.write(body)), result);
   }
 
+  /** Like {@link #post}, for a body that is not JSON. */
+  <T> Response<T> postBytes(String path, byte[] body, Class<T> result) {
+    return ask(new Request(true, path, body), result);
+  }
+
   private record Request(boolean isPost, String path, byte[] body) {}
 
   /** The failure of a request to one endpoint. */

@@ -2,7 +2,7 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.internal.ops.adminapi.ArchiveApi;
+import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.ops.adminapi.EntityApi;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.FindRequest;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.FoundPage;
@@ -13,6 +13,8 @@ import io.pekkoraft.internal.ops.adminapi.EntityApi.ItemsPage;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.NamespaceNames;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.ReadRequest;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.ShownPayload;
+import io.pekkoraft.internal.store.EventPage;
+import io.pekkoraft.internal.store.client.StoredValues;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -91,6 +93,11 @@ final class EntityCommands {
     Optional<String> namespace = Optional.empty();
 
     private long printed;
+
+    /** The persistence id as the store has it, with the namespace. */
+    final String qualified(String id) {
+      return Namespace.named(namespace.orElse("")).qualify(id);
+    }
 
     final Stream<String> ids(String prefix) {
       Function<Optional<String>, IdsPage> fetch =
@@ -261,6 +268,8 @@ final class EntityCommands {
     private boolean follows;
 
     @Mixin private Limit limit;
+    @Mixin private ClusterArchive archive;
+    @Mixin private ScratchDirectory scratch;
     @Mixin private ProgressBar progress;
 
     /** How far a search has come. */
@@ -310,12 +319,18 @@ final class EntityCommands {
 
     private ItemsPage read(Optional<Long> next) {
       var first = next.or(() -> from);
-      if (time != null) {
-        var past = new ArchiveApi.EntityRequest(namespace, id, time, first);
-        return ArchiveCommands.ask(ctl, progress, "events", past).page().orElseThrow();
-      }
       var request = new ReadRequest(namespace, id, first, limit.pageSize());
       return post(ctl, "events", request, ItemsPage.class);
+    }
+
+    private Stream<List<Item>> archivedPages() {
+      var entity = archive.entity(ctl, scratch, progress, qualified(id), time);
+      Function<Optional<Long>, EventPage> read =
+          next -> entity.events(next.or(() -> from).orElse(1L), EntityApi.PAGE_SIZE);
+      return pages(
+              read,
+              page -> Optional.of(page).filter(EventPage::hasMore).map(EventPage::nextSequenceNr))
+          .map(page -> StoredValues.events(id, page).stream().map(ArchivedEvents::itemOf).toList());
     }
 
     private FoundPage find(Optional<String> next) {
@@ -329,7 +344,9 @@ final class EntityCommands {
       var pages =
           id == null
               ? pages(this::find, FoundPage::next).map(FoundPage::items)
-              : pages(this::read, ItemsPage::next).map(ItemsPage::items);
+              : time != null
+                  ? archivedPages()
+                  : pages(this::read, ItemsPage::next).map(ItemsPage::items);
       pages.flatMap(List::stream).limit(linesLeft).forEach(this::printEvent);
     }
 

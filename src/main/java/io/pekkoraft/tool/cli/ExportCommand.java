@@ -1,53 +1,63 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.StreamWriteFeature;
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.util.RawValue;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.values.BackupProgressValue;
+import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.BackupNode;
+import io.pekkoraft.internal.recovery.backup.BackupWriter;
+import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.export.ExportOffset;
 import io.pekkoraft.internal.recovery.export.Exporter;
+import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.recovery.export.LineJson;
 import io.pekkoraft.tool.migration.file.ReadablePayload;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Optional;
-import java.util.StringJoiner;
+import java.util.function.Consumer;
+import java.util.function.DoubleConsumer;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Receives an export from a node, and makes its payloads readable. */
+/**
+ * Receives a backup of the event store into a scratch directory, opens its files there, and writes
+ * their content as lines. The nodes only send files, as for any backup.
+ */
 @Command(
     name = "export",
     description = {
       "Writes the event store as JSON Lines, as of one instant, while the cluster keeps running.",
       "Without options it has everything, and `pekko-raft migrate` can read it.",
+      "It needs scratch space for a backup of the event store, also with options.",
       "Machine groups are no part of the event store: only `ctl backup` has them."
     })
 final class ExportCommand extends CtlCommand.Subcommand {
   /** Longer than the node waits for its groups and its cut, so that its error arrives first. */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private static final StreamReadConstraints ANY_PAYLOAD =
-      StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE).build();
   private static final ObjectMapper JSON =
-      new ObjectMapper(
-          JsonFactory.builder()
-              .streamReadConstraints(ANY_PAYLOAD)
-              .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
-              .disable(StreamWriteFeature.FLUSH_PASSED_TO_STREAM)
-              .build());
+      LineJson.builder()
+          .disable(StreamWriteFeature.AUTO_CLOSE_TARGET, StreamWriteFeature.FLUSH_PASSED_TO_STREAM)
+          .addModule(new SimpleModule().addSerializer(Line.Value.class, new ReadableValue()))
+          .build();
 
   @Parameters(
       paramLabel = "FILE",
@@ -73,8 +83,18 @@ final class ExportCommand extends CtlCommand.Subcommand {
       description = "Only later events and states. Pass 0, or `next` of the last export's header.")
   private Optional<Long> after = Optional.empty();
 
+  @Option(
+      names = "--rate",
+      paramLabel = "MIB",
+      description = "Limits the bandwidth, in MiB per second. Default: ${DEFAULT-VALUE}.")
+  private int rate = 128;
+
+  @Mixin private ScratchDirectory scratch;
+  @Mixin private ProgressBar progress;
+
   @Override
   public Integer call() {
+    CommandException.requireUsage(rate >= 1, "--rate must be at least 1, but was " + rate + ".");
     try {
       if (file.isPresent()) {
         save(file.get().toAbsolutePath());
@@ -125,55 +145,82 @@ final class ExportCommand extends CtlCommand.Subcommand {
   }
 
   private void copyTo(Writer out) throws IOException {
-    try (var download = ctl.endpoints(TIMEOUT).download(path(), Exporter.MEDIA_TYPE);
-        var in = JSON.createParser(new InputStreamReader(download, StandardCharsets.UTF_8))) {
-      JsonNode line;
-      do {
-        line = receive(in);
-        makeReadable(line.path("payload"));
-        makeReadable(line.path("metadata"));
-        JSON.writeValue(out, line);
-        out.write('\n');
-      } while (!line.path("type").asText().equals("end"));
-      out.flush();
-    }
-  }
-
-  private String path() {
-    var query = new StringJoiner("&", "?", "").setEmptyValue("");
-    namespace.ifPresent(it -> query.add("namespace=" + CtlCommand.urlEncoded(it)));
-    prefix.ifPresent(it -> query.add("prefix=" + CtlCommand.urlEncoded(it)));
-    tag.ifPresent(it -> query.add("tag=" + CtlCommand.urlEncoded(it)));
-    after.ifPresent(it -> query.add("after=" + it));
-    return "/raft/export" + query;
-  }
-
-  private static JsonNode receive(JsonParser in) {
+    var selection =
+        new Line.Selection(namespace.map(it -> Namespace.named(it).name()), prefix, tag, after);
+    var request = new ExportOffset.Request(after);
+    var next =
+        ctl.endpoints(TIMEOUT)
+            .post("/raft/export/offset", request, ExportOffset.class)
+            .value()
+            .next();
     try {
-      JsonNode line = JSON.readTree(in);
-      if (line.has(Exporter.FAILURE)) {
-        throw new CommandException(
-            ExitCode.FAILED, "The export has failed: " + line.get(Exporter.FAILURE).asText());
-      }
-      return line;
-    } catch (IOException e) {
-      throw new CommandException(
-          ExitCode.FAILED,
-          "The export has failed, because the transfer broke off ("
-              + e
-              + "). Check that the node is running, and that the output is read without a pause of"
-              + " a minute.");
+      scratch.use(space -> progress.of(listener -> export(selection, next, space, listener, out)));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+    out.flush();
+  }
+
+  private BackupInfo export(
+      Line.Selection selection,
+      long next,
+      Scratch space,
+      Consumer<BackupProgress> listener,
+      Writer out) {
+    var backup = receive(space, listener);
+    var info = backup.info();
+    progress.end();
+    // A bar would be mixed with the lines on a terminal.
+    DoubleConsumer written =
+        share -> file.ifPresent(it -> listener.accept(new BackupProgressValue(0, share)));
+    try (var staged = space.groups(0, info.eventGroups() - 1)) {
+      IntStream.range(0, info.eventGroups()).forEach(group -> staged.moveFrom(backup, group));
+      return staged.readAll(
+          groups -> {
+            Exporter.write(selection, info.time(), next, groups, line -> write(line, out), written);
+            return info;
+          });
     }
   }
 
-  private static void makeReadable(JsonNode value) {
-    if (value instanceof ObjectNode payload) {
-      var base64 = payload.remove("base64"); // It goes last, since people don't read it.
-      var bytes = Base64.getDecoder().decode(base64.asText());
-      ReadablePayload.of(
-              payload.get("serializerId").asInt(), payload.get("manifest").asText(), bytes)
-          .ifPresent(json -> payload.putRawValue("json", new RawValue(json)));
-      payload.set("base64", base64);
+  private BackupDirectory receive(Scratch space, Consumer<BackupProgress> listener) {
+    var directory = space.directory().resolve("backup");
+    Consumer<BackupProgress> requireRoomForRest =
+        done -> space.requireRoom().accept((long) (done.bytes() / done.fraction()) - done.bytes());
+    new BackupWriter(
+            directory,
+            (long) rate << 20,
+            requireRoomForRest.andThen(listener),
+            progress::isCancelled)
+        .write(() -> ctl.endpoints(TIMEOUT).download("/raft/export/files", BackupNode.MEDIA_TYPE));
+    return BackupDirectory.open(directory);
+  }
+
+  private static void write(Line line, Writer out) {
+    try {
+      JSON.writeValue(out, line);
+      out.write('\n');
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Adds the readable form to a payload. The bytes go last, since people don't read them. */
+  private static final class ReadableValue extends JsonSerializer<Line.Value> {
+    @Override
+    public void serialize(Line.Value value, JsonGenerator out, SerializerProvider serializers)
+        throws IOException {
+      var bytes = value.base64().orElseThrow();
+      out.writeStartObject();
+      out.writeNumberField("serializerId", value.serializerId());
+      out.writeStringField("manifest", value.manifest());
+      var json = ReadablePayload.of(value.serializerId(), value.manifest(), bytes);
+      if (json.isPresent()) {
+        out.writeFieldName("json");
+        out.writeRawValue(json.get());
+      }
+      out.writeBinaryField("base64", bytes);
+      out.writeEndObject();
     }
   }
 }

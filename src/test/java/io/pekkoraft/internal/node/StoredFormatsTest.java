@@ -18,12 +18,13 @@ import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.ProjectionStatus;
-import io.pekkoraft.admin.backup.RestoreDrill;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.Sha256;
 import io.pekkoraft.internal.node.operator.EntityReader;
+import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.store.client.StoredEvent;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.replica.StoreDamage;
@@ -142,20 +143,15 @@ class StoredFormatsTest {
           it -> it.newest().filter(now::isBefore).isPresent());
     }
 
-    /** A drill follows each base backup, so a new drill shows that the base is complete. */
     void takeBaseBackup() throws Exception {
-      var previous = awaitValue(this::lastDrill, Optional::isPresent);
+      var previous = awaitValue(this::lastBackup, Optional::isPresent);
       await(RaftStore.get(system).backups().requestBase());
-      awaitValue(this::lastDrill, drill -> drill.isPresent() && !drill.equals(previous));
+      awaitValue(this::lastBackup, it -> !it.equals(previous));
+      awaitArchived();
     }
 
-    private Optional<Instant> lastDrill() {
-      return RaftStore.get(system)
-          .backups()
-          .archive()
-          .orElseThrow()
-          .lastDrill()
-          .map(RestoreDrill::time);
+    private Optional<String> lastBackup() {
+      return BackupNode.get(system).last().map(BackupInfo::id);
     }
 
     void projectBalances() {
@@ -511,6 +507,7 @@ class StoredFormatsTest {
   @DisplayName("the backup of each release can be restored")
   void backup(Path release) throws Exception {
     unzip(release);
+    Shell.run("backup", "verify", "--restore", directory.resolve("backup").toString()).exits(0);
     Backups.restore(
         directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("new"))));
     assertContent("new", 42, machines -> machines.assertRestored(2));
@@ -521,6 +518,7 @@ class StoredFormatsTest {
   @DisplayName("the archive of each release can be restored")
   void archive(Path release) throws Exception {
     unzip(release);
+    Shell.run("backup", "verify", "--restore", directory.resolve("archive").toString()).exits(0);
     Shell.run(
             "backup",
             "restore",

@@ -235,6 +235,9 @@ class CtlTranscriptsTest {
       var transcript = start(systems, "archive", settings);
       transcript
           .step(
+              "a restore drill runs",
+              () -> Shell.run("backup", "verify", "--restore", location.toString()).exits(0))
+          .step(
               "a customer fills a cart, which the archive has at $TIME",
               () -> {
                 fillCart("Cart|1", "tea", "milk");

@@ -2,7 +2,6 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
-import static io.pekkoraft.Futures.awaitValue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +24,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.projection.state.TestRows;
-import io.pekkoraft.internal.recovery.export.Exporter;
+import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
@@ -39,7 +38,6 @@ import io.pekkoraft.tool.migration.file.ReadablePayload;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +54,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -258,7 +255,7 @@ class ExportCommandTest {
   }
 
   @Test
-  @DisplayName("an export needs the token, and is audited with its selection, as is a backup")
+  @DisplayName("an export needs the token, and is audited, as is a backup")
   void access() throws Exception {
     var log = (Logger) LoggerFactory.getLogger("io.pekkoraft.audit");
     var level = log.getLevel();
@@ -267,7 +264,8 @@ class ExportCommandTest {
     log.addAppender(audit);
     log.setLevel(Level.INFO);
     try {
-      post("/raft/export", "wrong").is(401);
+      post("/raft/export/offset", "wrong").is(401);
+      post("/raft/export/files", "wrong").is(401);
       post("/raft/backup", "wrong").is(401);
       assertThat(export("--prefix a&b+|ä --after 0").get(0).get("partial"))
           .hasToString("{\"namespace\":\"\",\"prefix\":\"a&b+|ä\",\"after\":\"0\"}");
@@ -276,7 +274,8 @@ class ExportCommandTest {
       log.setLevel(level);
     }
     assertThat(audit.list.toString())
-        .containsSubsequence("/raft/export", "401", "/raft/backup", "/raft/export?prefix=a", "200");
+        .containsSubsequence(
+            "/raft/export/files", "401", "/raft/backup", "/raft/export/files", "200");
   }
 
   private HttpTestClient.Response post(String path, String token) {
@@ -285,10 +284,10 @@ class ExportCommandTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"prefx=a", "after=-1", "after=x", "namespace=a:b"})
+  @ValueSource(strings = {"--after=-1", "--namespace=a:b"})
   @DisplayName("an invalid selection is refused")
-  void invalid(String query) {
-    post("/raft/export?" + query, TOKEN).is(400);
+  void invalid(String option) {
+    tool("ctl", "export", option).exits(ExitCode.FAILED);
   }
 
   @Test
@@ -299,27 +298,32 @@ class ExportCommandTest {
     assertThat(directory).isEmptyDirectory();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"", "{\"type\":\"ev", "{\"failure\":\"A node has gone.\"}\n"})
+  @Test
   @DisplayName("an export that breaks off leaves no file, and its output does not end as JSON")
-  void brokenOff(String end, @TempDir Path directory) throws Exception {
-    var header = "{\"type\":\"header\"}\n";
+  void brokenOff(@TempDir Path directory) throws Exception {
     var server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     server.createContext(
         "/",
         exchange -> {
-          exchange.getResponseHeaders().add("Content-Type", Exporter.MEDIA_TYPE);
+          var isOffset = exchange.getRequestURI().getPath().endsWith("offset");
+          exchange
+              .getResponseHeaders()
+              .add("Content-Type", isOffset ? "application/json" : BackupNode.MEDIA_TYPE);
           exchange.sendResponseHeaders(200, 0);
-          exchange.getResponseBody().write((header + end).getBytes(UTF_8));
+          exchange.getResponseBody().write((isOffset ? "{\"next\":1}" : "").getBytes(UTF_8));
           exchange.close();
         });
     server.start();
     try {
       String[] export = {
-        "ctl", "export", "-e", "http://127.0.0.1:" + server.getAddress().getPort()
+        "ctl",
+        "export",
+        "--scratch-dir=" + directory,
+        "-e",
+        "http://127.0.0.1:" + server.getAddress().getPort()
       };
       assertThat(Shell.run(export).exits(ExitCode.FAILED).out())
-          .isEqualTo(header + "The export has failed, and is incomplete.\n");
+          .isEqualTo("The export has failed, and is incomplete.\n");
       Shell.run(export, directory + "/a").exits(ExitCode.FAILED);
       assertThat(directory).isEmptyDirectory();
     } finally {
@@ -327,15 +331,18 @@ class ExportCommandTest {
     }
   }
 
-  private static boolean runs(String classAndMethod) {
-    return Thread.getAllStackTraces().values().stream()
-        .flatMap(Stream::of)
-        .anyMatch(frame -> frame.toString().contains(classAndMethod));
+  @Test
+  @DisplayName("an export leaves nothing in its scratch directory, and does not count as a backup")
+  void leavesNothing(@TempDir Path directory) throws Exception {
+    export("--scratch-dir " + directory);
+
+    assertThat(directory).isEmptyDirectory();
+    assertThat(BackupNode.get(system).last()).isEmpty();
   }
 
   @Test
   @Order(Integer.MAX_VALUE)
-  @DisplayName("a large payload arrives whole; the node waits for its client, and stops without it")
+  @DisplayName("a large payload arrives whole")
   void large() throws Exception {
     var text = "0123456789".repeat(1_500_001); // In Base64, more than Jackson reads by default.
     var payload = new Payload(31, "M", TestRows.utf8('"' + text + '"'));
@@ -344,17 +351,5 @@ class ExportCommandTest {
     var exported = export("--prefix large").get(2).get("payload");
     assertThat(text.equals(exported.get("json").asText())).isTrue();
     assertThat(Bytes.wrap(exported.get("base64").binaryValue())).isEqualTo(payload.bytes());
-
-    awaitUntil(() -> !runs("Exporter.run"));
-    try (var client = new Socket("127.0.0.1", port)) {
-      var request = "POST /raft/export HTTP/1.1\r\nHost: 127.0.0.1:%s\r\nX-Admin-Token: %s\r\n\r\n";
-      client.getOutputStream().write(request.formatted(port, TOKEN).getBytes(UTF_8));
-      client.getInputStream().skipNBytes(1 << 20);
-      awaitUntil(() -> runs("Chunks.offer"));
-      await(persist("meanwhile", 1, "written", "other"));
-      assertThat(runs("Exporter.run")).isTrue();
-    }
-    // Sooner than the timeout that would end it anyway.
-    awaitValue(Duration.ofSeconds(45), () -> runs("Exporter.run"), isRunning -> !isRunning);
   }
 }

@@ -1,41 +1,38 @@
 package io.pekkoraft.internal.node.http;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi.Closing;
-import io.pekkoraft.internal.ops.adminapi.ArchiveApi.EntityRequest;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi.OpenRequest;
-import io.pekkoraft.internal.ops.adminapi.ArchiveApi.RangesRequest;
-import io.pekkoraft.internal.ops.adminapi.ArchiveApi.Reply;
-import io.pekkoraft.internal.ops.adminapi.EntityApi;
-import io.pekkoraft.internal.ops.adminapi.EntityApi.ItemsPage;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
-import io.pekkoraft.internal.recovery.archive.ArchiveReads;
-import io.pekkoraft.internal.store.EventPage;
+import io.pekkoraft.internal.recovery.archive.Damage;
+import io.pekkoraft.internal.recovery.archive.UndeleteRequest;
 import io.pekkoraft.internal.store.SequenceConflict;
-import io.pekkoraft.internal.store.client.StoredValues;
 import io.pekkoraft.store.javadsl.RaftStore;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.HttpEntity;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The routes of this node's archive. They need the admin token, if one is set.
  *
  * <pre>
- *   POST /raft/archive/ranges     {"verify"?}                            what can be restored
- *   POST /raft/archive/events     {"namespace"?, "id", "time", "from"?}  a page of events as of a time
- *   POST /raft/archive/undelete   {"namespace"?, "id", "time", "force"?} 409 if the entity exists
+ *   POST /raft/archive/ranges                                            what can be restored
+ *   POST /raft/archive/address                                           where a command reads it
+ *   POST /raft/archive/damage     {"isBase", "segment", "reason"}        what a command has found
+ *   POST /raft/archive/undelete   an {@link UndeleteRequest} in CBOR     409 if the entity exists
  *   POST /raft/archive/claim                                             409 unless it is refused
  *   POST /raft/archive/base                                              asks for a base backup
  *   POST /raft/archive/close                                             repeat until it is complete
@@ -45,6 +42,12 @@ import org.apache.pekko.http.javadsl.server.Route;
 final class ArchiveRoute extends AdminDirectives {
   /** Below the request timeout of Pekko HTTP. */
   private static final int MAX_CLOSE_WAIT_SECONDS = 15;
+
+  /** This route limits its body itself, after it has checked the token. An entity can be large. */
+  static final String UNDELETE_PATH = "/raft/archive/undelete";
+
+  private static final Duration UNDELETE_BODY_TIMEOUT = Duration.ofSeconds(15);
+  private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
 
   private final ActorSystem<?> system;
   private final RaftStore store;
@@ -59,8 +62,22 @@ final class ArchiveRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("archive"),
         () ->
             concat(
-                path("ranges", () -> adminRead(answer(RangesRequest.class, this::ranges))),
-                path("events", () -> adminRead(answer(EntityRequest.class, this::events))),
+                path(
+                    "ranges",
+                    () ->
+                        adminRead(
+                            () ->
+                                answer(
+                                    withConflicts(
+                                        archive().ranges().thenApply(ArchiveApi.Ranges::new))))),
+                path("address", () -> adminRead(() -> complete(RaftJson.ok(archive().address())))),
+                path(
+                    "damage",
+                    () ->
+                        adminRead(
+                            answer(
+                                Damage.class,
+                                it -> archive().reportDamage(it).thenApply(done -> it)))),
                 path(
                     "base",
                     () -> adminPost(() -> answer(withConflicts(store.backups().requestBase())))),
@@ -69,9 +86,7 @@ final class ArchiveRoute extends AdminDirectives {
                     () -> adminPost(() -> answer(withConflicts(store.backups().claimArchive())))),
                 path("close", () -> adminPost(() -> answer(close()))),
                 path("open", () -> adminPost(answer(OpenRequest.class, this::open))),
-                path(
-                    "undelete",
-                    () -> adminPost(answer(ArchiveApi.UndeleteRequest.class, this::undelete)))));
+                path("undelete", () -> adminPost(AuditLog.WITHOUT_BODY, this::undelete))));
   }
 
   private ArchiveNode archive() {
@@ -80,10 +95,6 @@ final class ArchiveRoute extends AdminDirectives {
         .orElseThrow(
             () ->
                 new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff(system).getMessage()));
-  }
-
-  private ArchiveReads reads() {
-    return archive().reads();
   }
 
   private CompletionStage<Closing> close() {
@@ -100,56 +111,20 @@ final class ArchiveRoute extends AdminDirectives {
     return withConflicts(opened.thenApply(done -> archive.status()));
   }
 
-  private CompletionStage<?> ranges(RangesRequest request) {
-    return reply(
-        reads().ranges(request.verify().orElse(false)),
-        "ranges",
-        CompletableFuture::completedStage);
+  private Route undelete() {
+    archive(); // Fails on a node without an archive, before the body is read.
+    return new RequestBodyLimit(Runtime.getRuntime().maxMemory() / 16, UNDELETE_BODY_TIMEOUT)
+        .around(extractRequest(request -> answer(undelete(request))));
   }
 
-  private CompletionStage<?> events(EntityRequest request) {
-    return reply(
-        reads().entity(idOf(request), request.time()),
-        "page",
-        copy -> {
-          var entities = new EntityReader(system, Namespace.named(request.namespace().orElse("")));
-          var page = copy.events(request.from().orElse(1L), EntityApi.PAGE_SIZE);
-          return CompletableFuture.completedStage(
-              new ItemsPage(
-                  entities.groupOf(request.id()),
-                  StoredItems.of(StoredValues.events(request.id(), page), entities),
-                  Optional.of(page).filter(EventPage::hasMore).map(EventPage::nextSequenceNr)));
-        });
-  }
-
-  private CompletionStage<?> undelete(ArchiveApi.UndeleteRequest request) {
-    var id = EntitiesRoute.namespaceOf(request.namespace()).qualify(request.id());
-    return reply(
-        reads().entity(id, request.time()),
-        "undeleted",
-        copy -> reads().undelete(id, copy, request.force()));
-  }
-
-  private static String idOf(EntityRequest request) {
-    return EntitiesRoute.namespaceOf(request.namespace()).qualify(request.id());
-  }
-
-  /**
-   * @param component of a {@link Reply}
-   */
-  private static <T, R> CompletionStage<Map<String, Object>> reply(
-      CompletionStage<ArchiveReads.Outcome<T>> read,
-      String component,
-      Function<T, CompletionStage<R>> finish) {
-    return withConflicts(
-        read.thenCompose(
-            outcome ->
-                outcome.result().isEmpty()
-                    ? CompletableFuture.completedStage(
-                        Map.<String, Object>of("pending", outcome.progress()))
-                    : finish
-                        .apply(outcome.result().get())
-                        .thenApply(result -> Map.<String, Object>of(component, result))));
+  private CompletionStage<?> undelete(HttpRequest request) {
+    var body = Bytes.wrap(((HttpEntity.Strict) request.entity()).getData().toArray());
+    var undeletion = valid(() -> RaftCbor.read(body, UndeleteRequest.class));
+    AUDIT.info(
+        "Change of {}: undelete the entity{}.",
+        PrintableText.line(undeletion.content().persistenceId()),
+        undeletion.force() ? ", with force" : "");
+    return withConflicts(undeletion.apply(Node.get(system).client()));
   }
 
   private static <T> CompletionStage<T> withConflicts(CompletionStage<T> result) {

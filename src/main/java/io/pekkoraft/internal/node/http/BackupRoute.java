@@ -1,8 +1,13 @@
 package io.pekkoraft.internal.node.http;
 
 import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
+import io.pekkoraft.internal.recovery.export.ExportOffset;
+import io.pekkoraft.internal.store.SequenceConflict;
+import java.io.InputStream;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
@@ -12,24 +17,29 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
+import org.apache.pekko.japi.function.Creator;
 import org.apache.pekko.stream.javadsl.StreamConverters;
 
 /**
- * The routes of {@code pekko-raft ctl backup}. A backup has all of the application's data, so both
- * need the admin token, if one is set. Neither changes that data, so a read-only server serves
- * them.
+ * The routes of {@code pekko-raft ctl backup} and {@code ctl export}. A backup has all of the
+ * application's data, so all need the admin token, if one is set. None changes that data, so a
+ * read-only server serves them.
  *
  * <pre>
  *   POST /raft/backup            streams a new backup, at the pace of the client
  *   POST /raft/backup/complete   reports that the client has stored it
+ *   POST /raft/export/offset     {"after"?}; see {@link ExportOffset}
+ *   POST /raft/export/files      streams a backup of only the event store
  * </pre>
  */
 final class BackupRoute extends AdminDirectives {
   private static final int CHUNK_BYTES = 128 << 10;
 
+  private final ActorSystem<?> system;
   private final BackupNode node;
 
   BackupRoute(ActorSystem<?> system) {
+    this.system = system;
     this.node = BackupNode.get(system);
   }
 
@@ -38,16 +48,36 @@ final class BackupRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("backup"),
         () ->
             concat(
-                pathEnd(() -> auditedRead(() -> complete(stream()))),
+                pathEnd(() -> auditedRead(() -> complete(stream(node::stream)))),
                 path("complete", () -> adminRead(() -> extractRequest(this::announce)))));
   }
 
-  private HttpResponse stream() {
+  /** The routes that need an event store. */
+  Route exportRoute() {
+    return pathPrefix(
+        PathMatchers.segment("raft").slash("export"),
+        () ->
+            concat(
+                path(
+                    "offset",
+                    () -> adminRead(answer(ExportOffset.Request.class, this::exportOffset))),
+                path("files", () -> auditedRead(() -> complete(stream(node::streamEventStore))))));
+  }
+
+  private CompletionStage<?> exportOffset(ExportOffset.Request request) {
+    require(request.after().orElse(0L) >= 0, "An offset must not be negative.");
+    return failingWith(
+        StatusCodes.CONFLICT,
+        SequenceConflict.class,
+        ExportOffset.find(Node.get(system).client(), request));
+  }
+
+  private static HttpResponse stream(Creator<InputStream> backup) {
     return HttpResponse.create()
         .withEntity(
             HttpEntities.createChunked(
                 ContentTypes.parse(BackupNode.MEDIA_TYPE),
-                StreamConverters.fromInputStream(node::stream, CHUNK_BYTES)));
+                StreamConverters.fromInputStream(backup, CHUNK_BYTES)));
   }
 
   private Route announce(HttpRequest request) {

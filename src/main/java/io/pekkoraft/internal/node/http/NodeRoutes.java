@@ -137,7 +137,7 @@ public final class NodeRoutes extends AllDirectives {
       return noEventStore();
     }
     return concat(
-        new ExportRoute(system).route(),
+        new BackupRoute(system).exportRoute(),
         new EntitiesRoute(system).route(),
         new RepairRoute(system).route(),
         new ProjectionsRoute(system).route());

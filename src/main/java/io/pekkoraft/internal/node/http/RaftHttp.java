@@ -159,7 +159,7 @@ public final class RaftHttp {
 
   static Route withErrorsAndBodyLimit(Route route, long maxBodyBytes) {
     var bodyLimit = new RequestBodyLimit(maxBodyBytes, BODY_TIMEOUT);
-    return new ProblemHandler().around(bodyLimit.around(route));
+    return new ProblemHandler().around(bodyLimit.aroundExcept(ArchiveRoute.UNDELETE_PATH, route));
   }
 
   /** {@code https} when {@link #bind} uses TLS, else {@code http}. */

@@ -41,6 +41,14 @@ final class RequestBodyLimit extends AllDirectives {
     this.timeout = timeout;
   }
 
+  /**
+   * Like {@link #around}, but leaves the body of one path unread, for a route with its own limit.
+   */
+  Route aroundExcept(String path, Route inner) {
+    var limited = around(inner);
+    return extractUnmatchedPath(requested -> requested.equals(path) ? inner : limited);
+  }
+
   Route around(Route inner) {
     return extractRequest(
         request ->

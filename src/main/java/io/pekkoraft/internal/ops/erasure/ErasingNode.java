@@ -2,7 +2,6 @@ package io.pekkoraft.internal.ops.erasure;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.recovery.backup.ScratchSpace;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.Scrub;
@@ -23,7 +22,6 @@ record ErasingNode(
     EventClient client,
     Scrub scrub,
     CheckpointService checkpoints,
-    ScratchSpace scratch,
     ErasureSchedule schedule,
     Runnable wake) {
 

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.ops.erasure;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.JobActor;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.Progress;
-import io.pekkoraft.internal.recovery.backup.ScratchSpace;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.Scrub;
@@ -51,13 +50,8 @@ public final class Erasure implements Extension {
 
   /** Call it once, on a node whose event store has files. */
   public void start(
-      NodeStore store,
-      EventClient client,
-      Scrub scrub,
-      CheckpointService checkpoints,
-      ScratchSpace scratch) {
-    var node =
-        new ErasingNode(system, store, client, scrub, checkpoints, scratch, schedule, this::wake);
+      NodeStore store, EventClient client, Scrub scrub, CheckpointService checkpoints) {
+    var node = new ErasingNode(system, store, client, scrub, checkpoints, schedule, this::wake);
     var job = new ErasureJob(node);
     started = Optional.of(new Started(job, new JobActor<>(system, "raft-erasure", job)));
   }

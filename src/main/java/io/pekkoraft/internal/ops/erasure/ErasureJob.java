@@ -142,9 +142,6 @@ final class ErasureJob implements Job {
     }
     var oldest = oldestDeletion.map(DeletionAge::earliestDeletedAt).orElse(now);
     var holdings = ErasurePass.holdings(node);
-    if (!open.isEmpty()) {
-      node.scratch().onRequestedErasure(Instant.ofEpochMilli(node.clock().baselineMicros() / 1000));
-    }
     running = Optional.of(new Running(new ErasurePass(node), now, oldest, open, holdings));
     return Next.NOW;
   }

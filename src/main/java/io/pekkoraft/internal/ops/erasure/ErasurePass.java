@@ -46,11 +46,8 @@ final class ErasurePass {
     /** The position of the scrub is a key, which may be that of a deleted row. */
     SAVING_SCRUB_POSITION("It waits for its disk."),
 
-    /**
-     * A checkpoint has links to the files that RocksDB has replaced, and the scratch space has a
-     * copy of an earlier checkpoint.
-     */
-    ENDING_CHECKPOINTS("It waits for a read of the archive to end."),
+    /** A checkpoint has links to the files that RocksDB has replaced. */
+    ENDING_CHECKPOINTS("It waits for a backup, an export, or a copy to another node to end."),
 
     EMPTYING_QUARANTINE("It waits for its damaged replicas to be refilled.");
 
@@ -68,7 +65,7 @@ final class ErasurePass {
 
   private final Map<LocalPeer, ReplicaPass> replicas = new LinkedHashMap<>();
   private final List<OldCheckpoint> checkpoints = new ArrayList<>();
-  private final Set<Long> scratchCopies = new TreeSet<>();
+
   private State state = State.ERASING_REPLICAS;
   private Instant roundBegan;
 
@@ -206,20 +203,16 @@ final class ErasurePass {
     for (var replica : sound) {
       checkpoints.addAll(OldCheckpoint.allOf(node, replica));
     }
-    scratchCopies.addAll(node.scratch().inUse());
+
     return enter(State.ENDING_CHECKPOINTS);
   }
 
   private Next endCheckpoints(Patience patience) {
     checkpoints.forEach(it -> it.endIfDue(patience));
-    if (patience == Patience.NONE) {
-      scratchCopies.forEach(node.scratch()::end);
-    }
+
     checkpoints.removeIf(OldCheckpoint::isGone);
-    scratchCopies.retainAll(node.scratch().inUse());
-    return checkpoints.isEmpty() && scratchCopies.isEmpty()
-        ? enter(State.EMPTYING_QUARANTINE)
-        : Next.IDLE;
+
+    return checkpoints.isEmpty() ? enter(State.EMPTYING_QUARANTINE) : Next.IDLE;
   }
 
   /** The scrub deletes the files, but only when their group has a quorum of sound replicas. */

@@ -38,7 +38,7 @@ final class ReplicaPass {
     SYNCING_LOG("its disk"),
     DISCARDING_LOG("a snapshot of %s, and for followers that are behind"),
     RELEASING_BATCHES("the archive to store the last writes of %s"),
-    CLOSING_HANDLES("an export or a restore drill to end"),
+    CLOSING_HANDLES("a read of %s, such as that of the scrub, to end"),
     REWRITING("RocksDB to rewrite the files of %s"),
     DELETING_FILES("RocksDB to delete the old files of %s"),
     DONE("nothing");

@@ -28,6 +28,7 @@ import java.util.zip.GZIPInputStream;
  *   generation-G/ID/segment-N   length of the catalog (4 bytes), {@link Catalog}, {@link Segment}
  *   generation-G/ID/base-N/     an ordinary backup
  *   generation-G/ID/machines-N/ a backup of only the machine groups; see {@link ArchivedMachines}
+ *   drills/N                    the result of a restore drill; see {@link DrillReport}
  * </pre>
  *
  * <p>S3-compatible servers differ in how they overwrite objects, and their listings can be late or

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
@@ -9,12 +10,10 @@ import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.util.Throttle;
-import io.pekkoraft.internal.recovery.backup.ConsistentCut;
 import io.pekkoraft.internal.recovery.backup.EventGroups;
-import io.pekkoraft.internal.recovery.backup.ScratchSpace;
+import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.store.client.EventClient;
 import java.net.InetAddress;
@@ -76,7 +75,7 @@ public final class ArchiveNode {
   private final Archive archive;
   private final Executor threads;
   private final RunningCluster cluster;
-  private final ArchiveReads reads;
+
   private final OrderlyStop orderlyStop;
 
   private final Archiver archiver;
@@ -126,17 +125,12 @@ public final class ArchiveNode {
    */
   record Archived(Catalog catalog, Optional<String> machines) {}
 
-  /**
-   * The rounds begin when the node is ready.
-   *
-   * @param scratch empty on a node without a data directory
-   */
+  /** The rounds begin when the node is ready. */
   public ArchiveNode(
       ActorSystem<?> system,
       ArchiveSettings settings,
       EventGroups data,
       EventClient client,
-      Optional<ScratchSpace> scratch,
       DurableWriteGate durableGate,
       CompletionStage<?> ready) {
     var simulated = system.settings().setup().get(Simulated.class);
@@ -155,9 +149,6 @@ public final class ArchiveNode {
     this.snapshots = runner("snapshots", MAX_MACHINE_BACKOFF);
 
     this.cluster = new RunningCluster(system, data, client, new Requests());
-    this.reads =
-        new ArchiveReads(
-            archive, client, scratch, damage -> cluster.broadcastDamage(damage).join(), threads);
     var environment =
         new Archiver.Environment(
             ClusterClock.get(system),
@@ -176,19 +167,7 @@ public final class ArchiveNode {
             this::onNewGeneration);
     this.backgroundTasks =
         new BackgroundTasks(
-            archive,
-            cluster,
-            archiver,
-            settings,
-            environment,
-            bases.schedule(),
-            throttle(),
-            // The drill waits for other nodes, which the only thread of a simulation can't do.
-            damageCheck ->
-                scratch
-                    .filter(it -> simulated.isEmpty())
-                    .map(it -> drill(data, it, damageCheck))
-                    .orElse(catalog -> Optional.empty()));
+            archive, cluster, archiver, settings, environment, bases.schedule(), throttle());
     this.machines =
         new MachineSnapshotTask(
             archive,
@@ -225,12 +204,12 @@ public final class ArchiveNode {
   }
 
   /**
-   * Lets the termination wait for the archive's threads. Otherwise, the drill or a base backup
-   * could change files that the next start, or whoever deletes the directory, takes for its own.
+   * Lets the termination wait for the archive's threads. Otherwise, a base backup could change
+   * files that the next start, or whoever deletes the directory, takes for its own.
    */
   private void endWork() {
     terminated.countDown();
-    reads.cancel();
+
     if (threads instanceof ArchiveThreads own && !own.awaitIdle(TERMINATION_PATIENCE)) {
       LOG.info("This node terminates while its work on the archive still waits for a reply.");
     }
@@ -249,20 +228,7 @@ public final class ArchiveNode {
         .thenRun(archive::close);
   }
 
-  private BackgroundTasks.Task drill(
-      EventGroups data, ScratchSpace scratch, DamageCheck damageCheck) {
-    var node =
-        new Drill.Node(
-            () -> Stages.await(ConsistentCut.take(data, clock)),
-            scratch,
-            ClusterClock.get(system),
-            throttle(),
-            system.settings().config().getDuration("pekko-raft.event-store.erase-within"));
-    var drill = new Drill(archive, archiver, damageCheck, node);
-    return BackgroundTasks.Task.onAnotherThread(threads, drill::advance);
-  }
-
-  /** Steps only ask it for their pauses. The drill and the snapshots sleep in it. */
+  /** Steps only ask it for their pauses. The snapshots sleep in it. */
   private Throttle throttle() {
     var rate = system.settings().config().getBytes("pekko-raft.event-store.copy-rate");
     return new Throttle(rate, clock::nanoTime, this::sleep);
@@ -486,7 +452,22 @@ public final class ArchiveNode {
             RaftDispatchers.clients(system));
   }
 
-  public ArchiveReads reads() {
-    return reads;
+  /** The times that can be restored. Only catalogs are read, and none of the application's data. */
+  public CompletionStage<List<RestorableRange>> ranges() {
+    return CompletableFuture.supplyAsync(() -> archive.planner().ranges(), threads);
+  }
+
+  /** Tells the command line where it can read the archive of this node. */
+  public ArchiveAddress address() {
+    return new ArchiveAddress(
+        archive.store() instanceof DirectoryStore
+            ? archive.store().absoluteLocation()
+            : settings.location(),
+        archiver.status().confirmed().map(Catalog::clusterId));
+  }
+
+  /** Passes damage that a command has found to the archiver, which checks the object itself. */
+  public CompletionStage<?> reportDamage(Damage damage) {
+    return cluster.broadcastDamage(damage);
   }
 }

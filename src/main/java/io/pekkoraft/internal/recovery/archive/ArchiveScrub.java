@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Reads the whole archive regularly, so that bit rot is found before a restore needs the object.
- * The {@link MissingObjectCheck} sees only names and sizes, and the {@link Drill} only a new base
- * backup, so neither finds a bit that flips later.
+ * The {@link MissingObjectCheck} sees only names and sizes, and a restore drill reads only the
+ * newest base backup, so neither finds a bit that flips later.
  *
  * <p>A full pass begins once a week. It goes from the newest base backup to the oldest, and reads
  * each one and the segments up to the next, as a restore does. With the defaults, these are 2 to 8

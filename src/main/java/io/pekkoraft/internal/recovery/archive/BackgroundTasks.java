@@ -8,9 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Runs the archiver's slow work, which may take hours, in another job than the uploads of segments.
@@ -19,8 +16,8 @@ import java.util.function.Function;
  * <ol>
  *   <li>{@link ArchiveScrub#checkReported} checks damage that an operator's command has found.
  *   <li>{@link MissingObjectCheck} looks for deleted objects.
+ *   <li>{@link DrillReportTask} takes the results of restore drills into the catalog.
  *   <li>{@link BaseBackupTask} takes a base backup.
- *   <li>{@link Drill} tests the restore of a new base backup.
  *   <li>{@link Expiry} deletes what the retention no longer needs.
  *   <li>{@link ArchiveScrub#advance} reads a part of the archive to find bit rot.
  * </ol>
@@ -41,14 +38,6 @@ final class BackgroundTasks implements Job {
      * must not have changed the catalog.
      */
     Optional<Job> begin(Catalog catalog);
-
-    /** For work that blocks. It must end by itself when the node stops. */
-    static Task onAnotherThread(Executor threads, Consumer<Catalog> work) {
-      return catalog -> {
-        var result = CompletableFuture.runAsync(() -> work.accept(catalog), threads);
-        return Optional.of(() -> Next.withResultOf(result, done -> Next.END));
-      };
-    }
   }
 
   private enum State {
@@ -81,7 +70,6 @@ final class BackgroundTasks implements Job {
 
   /**
    * @param throttle limits the reads and writes of base backups
-   * @param drill creates the task of the {@link Drill}
    */
   BackgroundTasks(
       Archive archive,
@@ -90,8 +78,7 @@ final class BackgroundTasks implements Job {
       ArchiveSettings settings,
       Archiver.Environment environment,
       Schedule schedule,
-      Throttle throttle,
-      Function<DamageCheck, Task> drill) {
+      Throttle throttle) {
     this.archiver = archiver;
     this.schedule = schedule;
     var damageCheck = new DamageCheck(archive, archiver);
@@ -100,8 +87,8 @@ final class BackgroundTasks implements Job {
         List.of(
             scrub::checkReported,
             new MissingObjectCheck(archive, archiver, damageCheck, environment.nanoTime()),
+            new DrillReportTask(archive, archiver),
             new BaseBackupTask(archive, cluster, archiver, settings, environment.clock(), throttle),
-            drill.apply(damageCheck),
             new Expiry(archive, archiver, damageCheck, settings, throttle),
             scrub::advance);
   }

@@ -21,7 +21,7 @@ import java.util.Optional;
  *     has reached {@code offset}
  * @param elapsedMillis {@link Catalog#elapsedMillis} at {@code first}, from which its age counts
  * @param time when it was complete, by a clock that may have been wrong
- * @param drill the result of its {@link Drill}
+ * @param drill the result of its last restore drill
  * @param isMissing whether restores can't use it, because a file is missing or damaged. That ends
  *     if an operator puts the file back
  * @param isDamaged whether a file has wrong content, so that only a full read can show that it was

@@ -19,7 +19,8 @@ import java.util.function.Function;
  * <p>So a base backup is due when the segments since the last one have half of its size, but at
  * most daily, and at the latest after {@code archive.base-interval}. Example: after a backup of 10
  * GB, 2 GB of segments a day cause the next one in 2.5 days; with 0.1 GB a day, it comes after 7
- * days. A gap, damage, or an operator's request causes one at once. Not thread-safe.
+ * days. A gap, damage, a failed restore drill, or an operator's request causes one at once. Not
+ * thread-safe.
  */
 final class BaseBackupTask implements BackgroundTasks.Task {
   /**
@@ -146,7 +147,6 @@ final class BaseBackupTask implements BackgroundTasks.Task {
     }
     return ageMillis >= settings.baseInterval().toMillis()
         || cluster.hasPlainGroups()
-        || base.drill() == BaseBackup.DrillResult.FAILED
         || catalog.bytes() - base.bytesBefore() >= sizeOf(base) / 2;
   }
 

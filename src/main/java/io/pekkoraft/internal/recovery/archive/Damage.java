@@ -9,7 +9,7 @@ package io.pekkoraft.internal.recovery.archive;
  * @param segment the number of the segment, or the {@link BaseBackup#startSegment} of the backup
  * @param reason the message for the operator
  */
-record Damage(boolean isBase, long segment, String reason) {
+public record Damage(boolean isBase, long segment, String reason) {
   /** Whether the object is part of a chain. */
   boolean affects(BackupChain chain) {
     var start = chain.base().startSegment();

@@ -47,14 +47,6 @@ record GroupBatches(BatchPosition start, List<Mutations> batches) {
             0, wholeThrough(offset).size() + (partThrough(offset).isPresent() ? 1 : 0)));
   }
 
-  /** The batches up to a position. */
-  GroupBatches upTo(BatchPosition end) {
-    var count = end.batch() - start.batch();
-    return count < 0
-        ? new GroupBatches(end, List.of())
-        : new GroupBatches(start, batches.stream().limit(count).toList());
-  }
-
   /** The batches after a position; empty if batches are missing in between, or the hash differs. */
   Optional<GroupBatches> after(BatchPosition position) {
     var known = position.batch() - start.batch();

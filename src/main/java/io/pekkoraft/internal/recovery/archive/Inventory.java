@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * @param gaps the places at which the sequence of segments is broken, in any order
  * @param expired how far the {@link Expiry} has come
  * @param lastLoss the newest gap or damage. It causes a warning and a new base backup
- * @param lastDrill the result of the last {@link Drill}
+ * @param lastDrill the result of the last restore drill; see {@link DrillReport}
  * @param scrub how far the {@link ArchiveScrub} has come; empty before its first pass
  * @param baseRequestedIn the generation in which an operator last asked for a base backup, or 0.
  *     Only a backup in a later generation is sure to have begun after the request
@@ -101,10 +101,18 @@ record Inventory(
     return bases.stream().anyMatch(it -> it.folder().equals(base.folder()));
   }
 
-  Inventory with(BaseBackup drilled, RestoreDrill result) {
+  /**
+   * Records a restore drill.
+   *
+   * @param folder of the base backup that the drill has restored; empty if it has found none
+   */
+  Inventory withDrill(Optional<String> folder, RestoreDrill result) {
     var outcome =
         result.failure().isEmpty() ? BaseBackup.DrillResult.PASSED : BaseBackup.DrillResult.FAILED;
-    var changed = basesWith(drilled, it -> it.with(outcome));
+    var changed =
+        bases.stream()
+            .map(it -> folder.equals(Optional.of(it.folder())) ? it.with(outcome) : it)
+            .toList();
     return new Inventory(
         changed, gaps, expired, lastLoss, Optional.of(result), scrub, baseRequestedIn);
   }

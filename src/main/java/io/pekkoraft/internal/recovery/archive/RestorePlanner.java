@@ -72,7 +72,7 @@ public final class RestorePlanner {
   }
 
   /** The same planner, whose reads also tell a listener of the damage that they find. */
-  RestorePlanner reportingTo(Consumer<Damage> listener) {
+  public RestorePlanner reportingTo(Consumer<Damage> listener) {
     return new RestorePlanner(archive, catalog, damagedEnd, listener);
   }
 

@@ -3,21 +3,14 @@ package io.pekkoraft.internal.recovery.archive;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.admin.backup.BackupProgress;
-import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.core.common.values.BackupProgressValue;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.Increments;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
-import io.pekkoraft.internal.recovery.backup.ScratchSpace;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.schema.EntityCopy;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -47,9 +40,6 @@ public final class RollForward implements Increments {
   private final long bytes;
 
   private final int format;
-
-  /** The last batches to apply. Only the drill sets them. */
-  private Optional<List<BatchPosition>> limits = Optional.empty();
 
   private State state;
 
@@ -85,12 +75,6 @@ public final class RollForward implements Increments {
   /** For a background task, which already has the catalog, and has chosen the base backup. */
   static RollForward of(Archive archive, Catalog catalog, BaseBackup base, ArchivePosition end) {
     return new RollForward(new RestorePlanner(archive, catalog), base, end);
-  }
-
-  /** Applies no batch after these. */
-  RollForward endingAt(List<BatchPosition> positions) {
-    limits = Optional.of(positions);
-    return this;
   }
 
   ArchivePosition end() {
@@ -163,30 +147,6 @@ public final class RollForward implements Increments {
     readBase(backup -> backup.verifyFiles(progress));
   }
 
-  /** Reads one entity instead of restoring all. Of the segments, it keeps only that entity. */
-  EntityCopy entity(
-      String persistenceId,
-      long maxBytes,
-      ScratchSpace scratch,
-      Consumer<BackupProgress> progress) {
-    var own = Slices.groupOf(persistenceId, groups());
-    var total = base.bytesOfGroup(own) + bytes();
-    var done = new AtomicLong();
-    LongConsumer read =
-        size ->
-            progress.accept(
-                new BackupProgressValue(done.addAndGet(size), (double) done.get() / total));
-    var entity = new EntityCopy(persistenceId, maxBytes);
-    try (var copy = scratch.open(own, base.bytesOfGroup(own))) {
-      var staged = copy.staged();
-      readBase(backup -> staged.fill(backup, own, read.andThen(size -> copy.requireUsable())));
-      staged.replicasOf(own).get(0).read(entity::addFrom);
-    }
-    while (applyNext(
-        (group, changes) -> entity.add(group == own ? changes : Mutations.NONE), read)) {}
-    return entity;
-  }
-
   @Override
   public void readBase(Consumer<BackupDirectory> reader) {
     try {
@@ -219,9 +179,7 @@ public final class RollForward implements Increments {
    * Checks that a segment continues the batches so far, and drops those that are already applied.
    */
   private Segment linked(Segment stored) {
-    return limits
-        .map(stored::upTo)
-        .orElse(stored)
+    return stored
         .after(state.positions())
         .orElseThrow(
             () ->

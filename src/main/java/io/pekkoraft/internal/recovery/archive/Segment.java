@@ -82,16 +82,6 @@ record Segment(long from, long to, @JsonProperty("tails") List<GroupBatches> per
     return Optional.of(new Segment(from, to, rest)).filter(it -> rest.size() == positions.size());
   }
 
-  /** The batches up to these positions. */
-  Segment upTo(List<BatchPosition> positions) {
-    return new Segment(
-        from,
-        to,
-        IntStream.range(0, perGroup.size())
-            .mapToObj(group -> perGroup.get(group).upTo(positions.get(group)))
-            .toList());
-  }
-
   /** The lowest offset from {@code offset} on that divides no atomic write. */
   long boundaryAtOrAfter(long offset) {
     var boundary = offset;

@@ -18,8 +18,9 @@
  *   <li>Protection from cloned disks, lost mounts and wrong clocks: {@code OwnershipCheck} and
  *       {@code TrustedTimes}.
  *   <li>Base backups, verification and retention: {@code BackgroundTasks}.
- *   <li>Jobs and network: {@code ArchiveNode} and {@code RunningCluster}. All of it but the drill
- *       and the snapshots of machine groups runs in the simulator too.
+ *   <li>Jobs and network: {@code ArchiveNode} and {@code RunningCluster}. All of it but the
+ *       snapshots of machine groups runs in the simulator too.
+ *   <li>What the command line reads in a scratch directory: {@code ScratchRestore}.
  * </ol>
  *
  * <p>The names of record components are stored or sent. Where the code uses another name than the

@@ -78,7 +78,27 @@ public final class BackupNode implements Extension {
 
   /** A new backup as {@link Frame}s. It begins at the first read; close it in any case. */
   public InputStream stream() {
-    return new BackupStream(system, this, scope);
+    var placed = scope;
+    return new BackupStream(
+        system,
+        isCancelled ->
+            BackupSource.open(system, this, placed, /* isForArchive= */ false, isCancelled));
+  }
+
+  /** Like {@link #stream}, without the plain groups and the machine groups. */
+  public InputStream streamEventStore() {
+    return new BackupStream(
+        system,
+        isCancelled ->
+            BackupSource.ofEventStore(
+                system,
+                this,
+                eventGroups()
+                    .orElseThrow(
+                        () ->
+                            new IllegalStateException(
+                                "This node has not started its event store yet.")),
+                isCancelled));
   }
 
   public Optional<BackupInfo> last() {

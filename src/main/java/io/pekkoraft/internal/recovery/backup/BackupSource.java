@@ -93,6 +93,15 @@ public final class BackupSource implements BackupContent {
             });
   }
 
+  /** Like {@link #open}, with only the event groups, which is all that an export reads. */
+  static CompletableFuture<BackupSource> ofEventStore(
+      ActorSystem<?> system, BackupNode node, EventGroups data, BooleanSupplier isCancelled) {
+    var source = new BackupSource(system, node, isCancelled);
+    return source
+        .takeEventStore(data)
+        .thenApply(done -> source.describe(Optional.of(BackupScope.of(data))));
+  }
+
   /** Whether a backup from this node has groups that the placement does not run. */
   public static boolean hasPlainGroups(ActorSystem<?> system) {
     return new LocalSnapshots(system).groups().stream().anyMatch(name -> isPlain(system, name));

@@ -8,9 +8,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
@@ -50,15 +51,14 @@ final class BackupStream extends InputStream {
   private boolean hasEnded;
   private volatile boolean isClosed;
 
-  BackupStream(ActorSystem<?> system, BackupNode node, Optional<BackupScope> scope) {
+  /**
+   * @param open begins an attempt, which gives up when its argument returns true
+   */
+  BackupStream(
+      ActorSystem<?> system, Function<BooleanSupplier, CompletableFuture<BackupSource>> open) {
     this.opener =
         () ->
-            BackupSource.open(
-                system,
-                node,
-                scope,
-                /* isForArchive= */ false,
-                () -> isClosed || system.getWhenTerminated().toCompletableFuture().isDone());
+            open.apply(() -> isClosed || system.getWhenTerminated().toCompletableFuture().isDone());
   }
 
   @Override

@@ -3,17 +3,13 @@ package io.pekkoraft.internal.recovery.backup;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Fence;
-import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.replica.PinnedHandle;
 import io.pekkoraft.internal.store.replica.ReplicaCommand;
-import io.pekkoraft.internal.store.transfer.ReadHandleService;
-import io.pekkoraft.internal.store.transfer.ReadHandleService.RemoteHandle;
+import io.pekkoraft.internal.store.transfer.WriterPauses;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,24 +21,19 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The last batch of each event group at one instant, and read handles of the groups at these
- * batches. A backup needs only the batches; an export and the restore drill read the handles. The
- * node of each group's leader holds its handle.
+ * Finds the last batch of each event group at one instant, for a backup or an export.
  *
- * <p>Handles that are taken one after the other would not do. If an order is written to group 0
- * just after its handle, and the payment to group 1 just before its handle, the backup has a
- * payment without an order.
+ * <p>Reading the groups one after the other would not do. If an order is written to group 0 just
+ * after that group was read, and the payment to group 1 just before that group is read, the backup
+ * has a payment without an order.
  *
  * <p>So the cut collects twice (Afek et al., "Atomic Snapshots of Shared Memory", 1993). First it
- * pauses each writer and takes a handle, say at batches 900 and 450. When all handles exist, it
+ * pauses each writer and notes its last batch, say 900 and 450. When all writers have paused, it
  * reads each group's last batch linearizably. If these are still 900 and 450, both groups were in
  * these states between the two passes. Otherwise the attempt fails. The pause only makes success
  * likely, so no clock, leader change or lost message can make a wrong cut pass.
- *
- * <p>For one reader.
  */
-public final class ConsistentCut implements GroupHandles {
-
+public final class ConsistentCut {
   /** For how long attempts are repeated, for example during an election. */
   static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -51,29 +42,7 @@ public final class ConsistentCut implements GroupHandles {
 
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
 
-  private final List<RemoteHandle> handles;
-  private final List<Fence> fences;
-  private final SystemClock clock;
-
-  /**
-   * When the read handles were last renewed. Their nodes close them unless that happens regularly.
-   */
-  private long renewedNanos;
-
-  private ConsistentCut(List<RemoteHandle> handles, List<Fence> fences, SystemClock clock) {
-    this.handles = handles;
-    this.fences = fences;
-    this.clock = clock;
-    renew();
-  }
-
-  /** Does not block. Fails with an {@link IllegalStateException} if no attempt succeeds in 20 s. */
-  public static CompletableFuture<ConsistentCut> take(EventGroups data, SystemClock clock) {
-    return patiently(
-        () -> leaders(data, clock).thenCompose(leaders -> attempt(data, leaders, clock)),
-        clock,
-        () -> false);
-  }
+  private ConsistentCut() {}
 
   /** Repeats an attempt for {@link #PATIENCE}, and asks {@code isCancelled} after each failure. */
   static <T> CompletableFuture<T> patiently(
@@ -123,36 +92,40 @@ public final class ConsistentCut implements GroupHandles {
         "has no leader");
   }
 
-  static CompletableFuture<ConsistentCut> attempt(
+  /** Returns the last batch of each group at one instant. The writers resume in any case. */
+  static CompletableFuture<List<BatchPosition>> attempt(
       EventGroups data, List<PeerId> leaders, SystemClock clock) {
-    var handles =
+    var pauses =
         IntStream.range(0, leaders.size())
             .mapToObj(
                 group -> {
                   var leader = leaders.get(group);
-                  return data.handles().open(group, leader, data.placement().nodeOf(leader));
+                  return data.pauses().begin(group, leader, data.placement().nodeOf(leader));
                 })
             .toList();
-    var limit = ReadHandleService.MAX_PAUSE;
+    var limit = WriterPauses.MAX_PAUSE;
     return collectTwice(
             leaders.size(),
-            group -> clock.orTimeout(handles.get(group).thenApply(RemoteHandle::lastBatch), limit),
+            group ->
+                clock.orTimeout(pauses.get(group).thenApply(WriterPauses.Pause::lastBatch), limit),
             group -> clock.orTimeout(readFence(data, group).copy(), limit))
-        .thenCompose(
-            fences -> Stages.all(handles).thenApply(all -> new ConsistentCut(all, fences, clock)))
+        .thenCompose(fences -> Stages.all(pauses).thenApply(all -> positionsOf(all, fences)))
+        // A pause that begins only after the attempt has failed is ended then.
         .whenComplete(
-            (cut, failure) -> {
-              if (failure != null) {
-                // A read handle that opens only after the attempt has failed is closed then.
-                handles.forEach(handle -> handle.thenAccept(RemoteHandle::close));
-              }
-            });
+            (cut, failure) -> pauses.forEach(pause -> pause.thenAccept(it -> it.resume().run())));
+  }
+
+  private static List<BatchPosition> positionsOf(
+      List<WriterPauses.Pause> pauses, List<Fence> fences) {
+    return IntStream.range(0, pauses.size())
+        .mapToObj(group -> BatchPosition.of(pauses.get(group).groupId(), fences.get(group)))
+        .toList();
   }
 
   /**
-   * Fails with an {@link IllegalStateException} unless the read handles show one instant.
+   * Fails with an {@link IllegalStateException} unless the batches belong to one instant.
    *
-   * @param hold takes the handle of a group, and returns its last batch
+   * @param hold pauses the writer of a group, and returns its last batch
    * @param read returns the present fence of a group
    */
   static CompletableFuture<List<Fence>> collectTwice(
@@ -235,43 +208,5 @@ public final class ConsistentCut implements GroupHandles {
             + Causes.reasonOf(cause)
             + ").",
         cause);
-  }
-
-  @Override
-  public List<BatchPosition> positions() {
-    return IntStream.range(0, handles.size())
-        .mapToObj(group -> BatchPosition.of(handles.get(group).groupId(), fences.get(group)))
-        .toList();
-  }
-
-  @Override
-  public void readPages(int group, Consumer<Mutations> pages) {
-    var page = page(group, Bytes.EMPTY);
-    for (; page.puts().size() > 0; page = page(group, page.nextKey())) {
-      pages.accept(page.puts());
-    }
-  }
-
-  private PinnedHandle.Page page(int group, Bytes from) {
-    return handle(group).page(from, PinnedHandle.PAGE_BYTES, /* isCompared= */ false);
-  }
-
-  /** The read handle of a group. Get it anew for each page. */
-  public RemoteHandle handle(int group) {
-    // Keeps the read handles of the groups whose turn comes later.
-    if (clock.nanoTime() - renewedNanos > ReadHandleService.LEASE.toNanos() / 6) {
-      renew();
-    }
-    return handles.get(group);
-  }
-
-  private void renew() {
-    renewedNanos = clock.nanoTime();
-    handles.forEach(RemoteHandle::renew);
-  }
-
-  @Override
-  public void close() {
-    handles.forEach(RemoteHandle::close);
   }
 }

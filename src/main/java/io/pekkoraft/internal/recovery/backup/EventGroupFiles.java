@@ -63,11 +63,7 @@ final class EventGroupFiles implements AutoCloseable {
         .thenCompose(
             checkpoints ->
                 ConsistentCut.attempt(data, leaders, clock)
-                    .thenApply(
-                        cut -> {
-                          cut.close();
-                          return new EventGroupFiles(checkpoints, cut.positions(), clock);
-                        }))
+                    .thenApply(cut -> new EventGroupFiles(checkpoints, cut, clock)))
         .whenComplete(
             (files, failure) -> {
               if (failure != null) {

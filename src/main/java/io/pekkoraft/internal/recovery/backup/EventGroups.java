@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.backup;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.store.transfer.CheckpointService;
-import io.pekkoraft.internal.store.transfer.ReadHandleService;
+import io.pekkoraft.internal.store.transfer.WriterPauses;
 import io.pekkoraft.internal.store.writer.EventWriters;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.List;
 public record EventGroups(
     Placement placement,
     EventWriters writers,
-    ReadHandleService handles,
+    WriterPauses pauses,
     CheckpointService checkpoints,
     MachineSnapshots machines) {
 

@@ -17,10 +17,12 @@ import io.pekkoraft.internal.store.schema.TimeMark;
 import io.pekkoraft.internal.store.schema.WriterHandover;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
@@ -126,6 +128,22 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
+   * Like {@link #fill}, but takes the files out of the backup instead of copying them, so it needs
+   * no further space. It is for a backup that this process has just received and verified, on the
+   * same file system. The group must have one directory, and the result is not durable.
+   */
+  public void moveFrom(BackupDirectory backup, int group) {
+    var source = backup.root().orElseThrow().resolve(backup.folder());
+    var database = databasesOf(group).get(0);
+    files.createDirectory(database);
+    for (var file : backup.manifest().checkpoints().get(group).files()) {
+      files.rename(
+          source.resolve(BackupManifest.fileOf(group, file)), database.resolve(file.name()));
+    }
+    applyBatches(backup, group, database);
+  }
+
+  /**
    * Each copy has a thread that writes a chunk while the next one is read. A further thread syncs
    * the previous file meanwhile.
    */
@@ -227,6 +245,27 @@ public final class StagedGroups implements AutoCloseable {
     for (; page.puts().size() > 0; page = store.page(page.nextKey(), PinnedHandle.PAGE_BYTES)) {
       pages.accept(page.puts());
     }
+  }
+
+  /**
+   * Reads all groups together. The reader gets a handle for each, in the order of their numbers.
+   */
+  public <T> T readAll(Function<List<ReadHandle>, T> reader) {
+    return readAll(directories.keySet().iterator(), new ArrayList<>(), reader);
+  }
+
+  private <T> T readAll(
+      Iterator<Integer> rest, List<ReadHandle> handles, Function<List<ReadHandle>, T> reader) {
+    if (!rest.hasNext()) {
+      return reader.apply(handles);
+    }
+    return replicasOf(rest.next())
+        .get(0)
+        .read(
+            handle -> {
+              handles.add(handle);
+              return readAll(rest, handles, reader);
+            });
   }
 
   /** The databases of a group that {@link #adopt} has not moved yet. */

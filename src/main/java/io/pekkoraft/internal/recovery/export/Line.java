@@ -147,7 +147,8 @@ public sealed interface Line {
   /**
    * A payload. An export always has its bytes.
    *
-   * @param json the command line adds it, which spares the node the work and the memory
+   * @param json the payload in readable form, which {@code ctl export} adds while it writes the
+   *     line
    */
   record Value(
       @JsonProperty(required = true) int serializerId,

@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.DoubleConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -33,6 +34,7 @@ final class Lines {
   private final long next;
   private final Consumer<Line> out;
   private long count;
+  private int lastSlice = -1;
 
   /**
    * @param next see {@link Line.Header}
@@ -44,12 +46,20 @@ final class Lines {
   }
 
   /** Each kind of line has a pass of its own, so that their order is the same in any layout. */
-  void write(Instant time, Supplier<Stream<GroupContent>> groups) {
+  void write(Instant time, Supplier<Stream<GroupContent>> groups, DoubleConsumer progress) {
     var last = groups.get().mapToLong(GroupContent::lastOffset).max().orElseThrow();
     var partial = Optional.of(selection).filter(Selection::isPartial);
     var gaps = partial.isEmpty() ? gaps(groups, last) : List.<Line.Gap>of();
     out.accept(new Line.Header(Line.FORMAT, Optional.of(time), last, next, partial, gaps));
-    groups.get().forEach(group -> group.heads((id, head) -> new OfId(id).write(head, group)));
+    groups
+        .get()
+        .forEach(
+            group ->
+                group.heads(
+                    (id, head) -> {
+                      reportSlice(id, progress);
+                      new OfId(id).write(head, group);
+                    }));
     if (partial.isEmpty()) {
       groups
           .get()
@@ -67,6 +77,15 @@ final class Lines {
       groups.get().forEach(it -> it.refusedOffsets(offset -> add(new Line.RefusedOffset(offset))));
     }
     out.accept(new Line.End(count));
+  }
+
+  /** The entities come in the order of their slices, so the slice tells how far the export is. */
+  private void reportSlice(String id, DoubleConsumer progress) {
+    var slice = Slices.sliceOf(id);
+    if (slice != lastSlice) {
+      lastSlice = slice;
+      progress.accept((double) slice / Slices.COUNT);
+    }
   }
 
   /** Joins the equal gaps of adjacent slices. */

@@ -145,6 +145,14 @@ public final class NodeStore implements Extension, AutoCloseable {
     return shared.directory();
   }
 
+  /**
+   * Deletes the restored data that a killed node of version 0.3.0 may have left. No erasure visits
+   * that directory.
+   */
+  public void deleteFormerScratchSpace() {
+    files().delete(directory().resolveSibling("archive-scratch"));
+  }
+
   public SystemClock clock() {
     return shared.environment().clock();
   }

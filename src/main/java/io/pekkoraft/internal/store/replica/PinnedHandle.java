@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The data of a replica after one batch, to be read in pages by an export, the scrub or a drill.
- * While it is open, the engine keeps the values that later batches replace, and an erasure waits.
- * Its reads fail once the replica is removed, or replaced by a copy. Thread-safe.
+ * The data of a replica after one batch, to be read in pages by the scrub. While it is open, the
+ * engine keeps the values that later batches replace, and an erasure waits. Its reads fail once the
+ * replica is removed, or replaced by a copy. Thread-safe.
  *
  * <p>A read handle may also <em>record</em> the batches that are stored after it. It can then be
  * read at any of them, so replicas can be compared at the same batch while no write waits.

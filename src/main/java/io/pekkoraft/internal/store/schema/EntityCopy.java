@@ -41,7 +41,8 @@ public final class EntityCopy {
           id
               + " and the large payloads of its slice need more than "
               + (maxBytes >> 20)
-              + " MiB of this node's heap. Restore the archive into a spare directory instead.");
+              + " MiB of heap. Give the command more with -Xmx, or restore the archive into a spare"
+              + " directory.");
     }
   }
 

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.store.scrub;
 
-import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.JobActor;
@@ -89,16 +88,5 @@ public final class Scrub {
   /** Completes when the file with the scrub's position has no key that is deleted by now. */
   public CompletionStage<Done> savePosition() {
     return job.call(ScrubJob::savePosition);
-  }
-
-  /** A new check for an export that reads a replica of this node; empty without a cluster. */
-  public Optional<ReadCheck> readCheck(int group, PeerId peer) {
-    var replica = store.replica(Placement.groupName(group), peer);
-    return comparison.map(
-        it ->
-            new ReadCheck(
-                replica.group(),
-                from -> it.compare(replica, from, ReadCheck.SPAN_BYTES),
-                clock::nanoTime));
   }
 }

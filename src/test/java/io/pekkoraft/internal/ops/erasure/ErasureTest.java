@@ -231,7 +231,6 @@ class ErasureTest {
     assertThat(await(Notebook.write(returned, "Note|kept", "!")))
         .isEqualToIgnoringCase(kept.text() + "!");
 
-    ctl("undelete-entity Note|a --time 2020-01-01T00:00:00Z").exits(1);
     ctl("request-base");
     assertThat(
             String.join("\n", audit.list.stream().map(ILoggingEvent::getFormattedMessage).toList()))
@@ -240,8 +239,6 @@ class ErasureTest {
             "Change of Note|a: delete the entity.",
             "status 200",
             "/raft/placement/erase",
-            "/raft/archive/undelete",
-            "status 409",
             "/raft/archive/base",
             "Request for a base backup")
         .doesNotContain("/erasure");
@@ -249,7 +246,7 @@ class ErasureTest {
 
   @Test
   @DisplayName(
-      "an idle JVM erases by itself, also after a restart, and is overdue while an export keeps the"
+      "an idle JVM erases by itself, also after a restart, and is overdue while a read keeps the"
           + " data")
   void oneJvm() throws Exception {
     var data = directory.resolve("one");
@@ -277,19 +274,11 @@ class ErasureTest {
     store(node, new EventRequest.DeleteState("State|a", 2, 2));
     awaitUntil(() -> !Erasure.get(node).overdue().isZero());
     awaitValue(
-        () -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("waits for an export"));
+        () -> ctl("erase --wait 0").exits(1).out(),
+        it -> it.contains("waits for a read of events-0"));
     backup.close();
     awaitUntil(() -> Erasure.get(node).overdue().isZero());
     assertErased(data);
-
-    store(node, state(3, secret));
-    try (var scratch = Node.get(node).maintenance().scratch().orElseThrow().open(0, 0)) {
-      store(node, new EventRequest.DeleteState("State|a", 4, 4));
-      awaitValue(
-          () -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("a read of the archive"));
-      awaitUntil(() -> catchThrowable(scratch::requireUsable) != null);
-    }
-    awaitErasure(node);
   }
 
   @Test

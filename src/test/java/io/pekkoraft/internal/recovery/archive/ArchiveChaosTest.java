@@ -75,7 +75,7 @@ public class ArchiveChaosTest {
     cluster.commitAll();
     cluster.catchUp();
 
-    assertThat(cluster.archiver().status().lastDrill().orElseThrow().failure()).isEmpty();
+    assertThat(cluster.drill()).isEmpty();
     var order = ModelCluster.orderOf(cluster.data());
     chains = cluster.archive.planner().catalog().chains();
     var ranges = cluster.archive.planner().verify(progress -> {});

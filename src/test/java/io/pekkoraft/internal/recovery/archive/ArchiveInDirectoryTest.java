@@ -17,10 +17,10 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
-import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -30,6 +30,7 @@ import io.pekkoraft.internal.store.replica.StoreDamage;
 import io.pekkoraft.internal.store.schema.WriterHandover;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -304,18 +305,24 @@ class ArchiveInDirectoryTest {
             .toList();
     await(Notebook.write(nodes.get(0), ID, "a"));
     var job = systems.startNode("job", "store", archiving());
-    var drill = awaitValue(() -> status(job).lastDrill(), Optional::isPresent);
+    awaitValue(() -> status(job).newest(), Optional::isPresent);
     var first = Archive.at(archive.toString()).planner().catalog().inventory().bases().get(0);
     BitFlips.flipMiddle(archive.resolve(first.folder() + "manifest.json"));
 
-    var reads = Node.get(job).archive().orElseThrow().reads();
-    awaitUntil(
-        () -> await(reads.ranges(/* verifies= */ true).handle((ranges, damage) -> damage != null)));
+    var port = await(RaftManagement.bind(job, "127.0.0.1", 0)).localAddress().getPort();
+    assertThat(Shell.run("ctl", "-e", "http://127.0.0.1:" + port, "archive", "--verify").err())
+        .contains("is damaged");
     assertThat(status(job).warnings()).anyMatch(it -> it.contains(first.folder()));
     for (var node : nodes) {
       awaitValue(() -> status(node).warnings().toString(), it -> it.contains(first.folder()));
     }
-    awaitValue(() -> status(job).lastDrill(), it -> !it.equals(drill));
+    awaitUntil(
+        () ->
+            NewestSegment.search(Archive.at(archive.toString()))
+                .catalog()
+                .flatMap(Catalog::currentChain)
+                .filter(it -> !it.base().folder().equals(first.folder()))
+                .isPresent());
     assertThat(Archive.at(archive.toString()).planner().verify(progress -> {})).hasSize(1);
 
     awaitUntil(() -> await(PlacementAdmin.of(nodes.get(0)).status()).dataDirs().size() == 4);

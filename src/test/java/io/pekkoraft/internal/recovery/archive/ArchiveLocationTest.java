@@ -195,6 +195,8 @@ class ArchiveLocationTest extends ArchiveFixture {
   @DisplayName("an override begins an emptied archive anew, and does not cover the next loss")
   void overrideIsUsedOnce() {
     writeAndArchive();
+    cluster.drill();
+    cluster.work();
     store.objects.clear();
     cluster.work();
     assertThat(status().lastDrill()).isPresent();

@@ -19,6 +19,7 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -109,6 +110,11 @@ class ArchiveOverNodesTest {
     return now;
   }
 
+  private void drill() throws Exception {
+    Shell.run("backup", "verify", "--restore", location).exits(0);
+    awaitUntil(() -> status(nodes.get(0)).lastDrill().isPresent());
+  }
+
   private Shell.Outcome ctl(String command) {
     return Shell.run(("ctl -e " + endpoint + " " + command).split(" "));
   }
@@ -197,7 +203,7 @@ class ArchiveOverNodesTest {
     for (var round = 0; round < 3; round++) {
       awaitArchived();
     }
-    awaitUntil(() -> status(nodes.get(0)).lastDrill().isPresent());
+    drill();
     assertThat(ctl("status").out())
         .contains("Archive: restorable to", "s3://archives/notes", "\nLast restore drill: passed");
     assertThat(ctl("claim-archive").exits(1).err()).contains("needs no override");
@@ -205,19 +211,21 @@ class ArchiveOverNodesTest {
 
   @Test
   @Order(3)
-  @DisplayName("`ctl request-base` leads to a base and its drill")
+  @DisplayName("`ctl request-base` leads to a base backup")
   void requestBase() throws Exception {
-    var drill = awaitValue(() -> status(nodes.get(0)).lastDrill(), Optional::isPresent);
+    var backups = BackupNode.get(nodes.get(0));
+    var first = awaitValue(backups::last, Optional::isPresent);
     // It fails while the archiver changes.
     awaitValue(() -> ctl("request-base").out(), it -> it.contains("is requested"));
 
-    awaitValue(() -> status(nodes.get(0)).lastDrill(), it -> !it.equals(drill));
+    awaitValue(backups::last, it -> !it.equals(first));
   }
 
   @Test
   @Order(3)
   @DisplayName("the console shows the restorable instant, its age, and the last drill")
   void console() throws Exception {
+    drill();
     try (var browser = Browser.open()) {
       browser.visit(endpoint + "/");
       awaitValue(

@@ -387,7 +387,8 @@ class ArchiveRulesTest extends ArchiveFixture {
     var before = cluster.catchUp();
     cluster.pass(Duration.ofMillis(1));
     long tombstone = cluster.run(new DeleteEntity(ID, 3));
-    assertThat(copyAt(cluster.catchUp(), 1 << 20).exists()).isFalse();
+    var after = cluster.catchUp();
+    assertThatThrownBy(() -> copyAt(after, 1 << 20)).hasMessageContaining("has no entity");
     assertThatThrownBy(() -> copyAt(before, 100_000)).hasMessageContaining("spare directory");
     var copy = copyAt(before, 1 << 20);
     assertThat(copy.events(1, 9)).isEqualTo(history);
@@ -415,11 +416,7 @@ class ArchiveRulesTest extends ArchiveFixture {
   }
 
   private EntityCopy copyAt(Instant time, long maxBytes) {
-    return cluster
-        .archive
-        .planner()
-        .to(RestorePoint.at(time))
-        .entity(ID, maxBytes, cluster.scratch, progress -> {});
+    return cluster.scratchRestore().entity(cluster.archive.planner(), ID, time, maxBytes);
   }
 
   @ParameterizedTest

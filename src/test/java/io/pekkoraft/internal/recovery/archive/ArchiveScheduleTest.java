@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Slow;
-import io.pekkoraft.internal.core.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.TestEvents;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -120,20 +118,6 @@ class ArchiveScheduleTest extends ArchiveFixture {
     runHours(25);
 
     assertThat(bases()).hasSize(2);
-  }
-
-  @Test
-  @DisplayName("a base that has failed its drill is replaced after a day")
-  void failedDrill() {
-    start(HOURLY, 200_000);
-    var failed = new RestoreDrillValue(cluster.now(), Optional.of("It differs."));
-    cluster
-        .archiver()
-        .archiver
-        .update(catalog().generation(), it -> it.with(bases().get(0), failed));
-    runHours(25);
-
-    assertThat(status().lastDrill().orElseThrow().failure()).isEmpty();
   }
 
   /** The first generation has all that was written so far. */

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Objects are damaged after they were read back, and after their drill. */
+/** Objects are damaged after they were read back. */
 @Slow
 class ArchiveScrubTest extends ArchiveFixture {
   private static final Duration PASS = ModelCluster.SETTINGS.scrubInterval().plusMinutes(10);

@@ -307,7 +307,7 @@ public final class ArchiveSimulation {
         .anyMatch(it -> it.contains(soon) && it.contains(cluster.now().minusSeconds(1)));
     assertThat(cluster.members)
         .allSatisfy(it -> assertThat(it.status().age()).isLessThan(Duration.ofSeconds(2)));
-    assertThat(cluster.archiver().status().lastDrill().orElseThrow().failure()).isEmpty();
+    assertThat(cluster.drill()).isEmpty();
   }
 
   private void judge() {

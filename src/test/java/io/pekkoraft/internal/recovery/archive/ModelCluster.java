@@ -12,9 +12,8 @@ import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
-import io.pekkoraft.internal.recovery.backup.GroupHandles;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
-import io.pekkoraft.internal.recovery.backup.ScratchSpace;
+import io.pekkoraft.internal.recovery.backup.Scratch;
 import io.pekkoraft.internal.recovery.backup.StagedGroups;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.store.EventRequest;
@@ -44,8 +43,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -59,7 +58,6 @@ import java.util.stream.Stream;
  */
 final class ModelCluster {
   static final int GROUPS = 3;
-  static final Duration ERASE_WITHIN = Duration.ofDays(7);
 
   static final ArchiveSettings SETTINGS =
       new ArchiveSettings(
@@ -85,12 +83,10 @@ final class ModelCluster {
 
   boolean hasPlainGroups;
 
-  /** The disk on which the nodes run their drills. */
+  /** The disk of the scratch directory. */
   final SimulatedFiles disk = new SimulatedFiles();
 
-  long spareBytes = Long.MAX_VALUE;
-  final ScratchSpace scratch = new ScratchSpace(disk, Path.of("/scratch"), () -> spareBytes);
-
+  LongConsumer requireRoom = bytes -> {};
   boolean isConfirmed = true;
   boolean doAllAnswer = true;
   int quorumRequests;
@@ -289,16 +285,9 @@ final class ModelCluster {
       archiver.open();
       var throttle = new Throttle(Long.MAX_VALUE, nanoTime);
       backgroundTasks =
-          new BackgroundTasks(
-              archive, this, archiver, settings, environment, runs, throttle, this::drill);
+          new BackgroundTasks(archive, this, archiver, settings, environment, runs, throttle);
       problem = Optional.empty();
       believesItLeads = false;
-    }
-
-    private BackgroundTasks.Task drill(DamageCheck damageCheck) {
-      var node = new Drill.Node(this::handles, scratch, clock, size -> {}, ERASE_WITHIN);
-      var drill = new Drill(archive, archiver, damageCheck, node);
-      return BackgroundTasks.Task.onAnotherThread(Runnable::run, drill::advance);
     }
 
     /** Its groups get new writers, without the proposals that were not committed. */
@@ -431,31 +420,22 @@ final class ModelCluster {
 
     @Override
     public CompletableFuture<ModelBackup> openCut() {
-      var handles = handles();
-      var groups =
-          IntStream.range(0, handles.keys().size())
-              .mapToObj(
-                  it -> new ModelBackup.Group(handles.positions().get(it), handles.keys().get(it)));
-      return completedFuture(new ModelBackup(now(), groups.toList()));
-    }
-
-    private Handles handles() {
       quorumRequests++;
       beforeFences.run();
-      return new Handles(each(Group::end), each(it -> pages.apply(keysOf(it.logged.data(), ""))));
+      var groups =
+          each(it -> new ModelBackup.Group(it.end(), pages.apply(keysOf(it.logged.data(), ""))));
+      return completedFuture(new ModelBackup(now(), groups));
     }
   }
 
-  private record Handles(List<BatchPosition> positions, List<Mutations> keys)
-      implements GroupHandles {
+  ScratchRestore scratchRestore() {
+    return new ScratchRestore(new Scratch(disk, Path.of("/scratch"), requireRoom), progress -> {});
+  }
 
-    @Override
-    public void readPages(int group, Consumer<Mutations> pages) {
-      pages.accept(keys.get(group));
-    }
-
-    @Override
-    public void close() {}
+  /** Runs a restore drill, as the command line does, and returns its failure. */
+  Optional<String> drill() {
+    return Archive.damageOf(() -> scratchRestore().drill(archive, this::now))
+        .map(Throwable::getMessage);
   }
 
   /** The true time. */

@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
@@ -29,7 +28,6 @@ import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.replica.PinnedHandle.Page;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.GroupContent;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
@@ -39,11 +37,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -54,32 +50,17 @@ class LinesTest {
 
   private final InMemoryEventGroup group =
       new InMemoryEventGroup(ProjectionRules.DECIDER, MAX_BATCH_BYTES, () -> 1000);
-  private int pages;
-
-  private Page page(Bytes from) {
-    pages++;
-    var puts = Mutations.builder();
-    var last = new AtomicReference<>(from.toArray());
-    group.scan(
-        from.toArray(),
-        new byte[] {-1},
-        (key, value) -> {
-          last.set(key);
-          return puts.put(key, value).size() < PagedHandle.PAGE_BYTES;
-        });
-    return new Page(puts.build(), Bytes.wrap(Arrays.copyOf(last.get(), last.get().length + 1)));
-  }
 
   private static List<JsonNode> export(ReadHandle handle, Selection selection, long next) {
     var json = LineJson.builder().build();
     var lines = new ArrayList<JsonNode>();
     new Lines(selection, next, line -> lines.add(json.valueToTree(line)))
-        .write(Instant.EPOCH, () -> Stream.of(new GroupContent(handle)));
+        .write(Instant.EPOCH, () -> Stream.of(new GroupContent(handle)), share -> {});
     return lines;
   }
 
   private List<JsonNode> export() {
-    return export(new PagedHandle(0, this::page), ALL, lastOffset());
+    return export(group, ALL, lastOffset());
   }
 
   private long lastOffset() {
@@ -205,19 +186,5 @@ class LinesTest {
     group.execute(new SaveState("a", state(1, 9, 2)));
 
     assertThat(names(after, next)).containsExactly("event a 2", "state a");
-  }
-
-  @Test
-  @DisplayName("reading in pages gives the same lines, without a round trip for each id")
-  void paged() {
-    for (var i = 0; i < 3000; i++) {
-      var size = i % 1000 == 0 ? 100_000 : 100;
-      group.execute(new Append("Cart|" + i, 0, List.of(event(1, "w", size))));
-      group.execute(append("Cart|" + i, 2, 2 + i % 3));
-      group.execute(new SaveSnapshot("Cart|" + i, snapshot(1, size)));
-    }
-
-    assertThat(export()).isEqualTo(export(group, ALL, lastOffset()));
-    assertThat(pages).isLessThan(100);
   }
 }

@@ -1,13 +1,11 @@
 package io.pekkoraft.internal.store.scrub;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.replica.PinnedHandle;
-import io.pekkoraft.internal.store.replica.StoreException;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
@@ -91,37 +89,6 @@ class ComparisonTest {
             "scrub/read", new ReplicaComparison.Read(-1, 4, key, 7),
             "scrub/digest", new PinnedHandle.Digest(-5, 6, Optional.of(key)))
         .forEach(GoldenFile::assertRecord);
-  }
-
-  @Test
-  @DisplayName("the comparison for an export keeps pace with it, and fails it at an outvoted span")
-  void export() {
-    var check =
-        new ReadCheck(
-            "g",
-            from ->
-                CompletableFuture.completedFuture(
-                    new ReplicaComparison.Span(
-                        from.size() < 2 ? Verdict.SOUND : Verdict.OUTVOTED,
-                        1,
-                        Optional.of(Bytes.wrap(new byte[from.size() + 1])))),
-            () -> 0);
-
-    assertThat(check.compareThrough(Bytes.wrap(new byte[1]))).isCompleted();
-    assertThatThrownBy(check.compareThrough(Bytes.wrap(new byte[2]))::join)
-        .hasMessageContaining("differs");
-  }
-
-  @Test
-  @DisplayName("an export goes on without a comparison when its replica has moved away")
-  void exportOfFormerReplica() {
-    var check =
-        new ReadCheck(
-            "g",
-            from -> CompletableFuture.failedFuture(new StoreException("It is gone.")),
-            () -> 0);
-
-    assertThat(check.compareThrough(Bytes.wrap(new byte[1]))).isCompleted();
   }
 
   @Test

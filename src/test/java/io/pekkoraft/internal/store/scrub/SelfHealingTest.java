@@ -22,7 +22,6 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
-import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.store.BitFlips;
 import io.pekkoraft.internal.store.EventRequest;
@@ -404,30 +403,6 @@ class SelfHealingTest {
 
     assertThat(backup).isEqualTo(Backups.verify(target));
     awaitUntil(() -> !engineOf("n3").equals(engine));
-    awaitSound();
-  }
-
-  @Test
-  @DisplayName("an export does not take a leader that lacks an event, although no scrub has run")
-  void exportOfDivergedLeader(@TempDir Path target) throws Exception {
-    leadFrom("n2");
-    stopAndRemoveEvent("n2");
-    start("n2");
-    await(Node.get(nodes.get("n2")).ready());
-    transferTo("n2");
-    var engine = engineOf("n2");
-    awaitUntil(
-        () ->
-            await(ClusterMonitor.get(nodes.get("n2")).status()).condition()
-                == ClusterStatus.Condition.HEALTHY);
-
-    ctl("export " + target.resolve("export"), 1);
-
-    awaitUntil(() -> !engineOf("n2").equals(engine));
-    awaitOutvoted("n2");
-
-    ctl("erase", 0);
-    assertThat(quarantined()).isEmpty();
     awaitSound();
   }
 

@@ -94,7 +94,7 @@ function showDrill(drill, now) {
   $('t-drill').hidden = false;
   total('t-drill', !drill ? 'None' : drill.failure ? 'Failed' : 'Passed', drill?.failure ? 'unavailable' : '');
   text($('t-drill').querySelector('dt'), drill ? `Restore drill, ${age(drill.time, now)}` : 'Restore drill');
-  attribute($('t-drill'), 'title', drill?.time ?? 'A drill follows each base backup');
+  attribute($('t-drill'), 'title', drill?.time ?? 'Schedule pekko-raft backup verify --restore');
 }
 
 function showArchive({ location, newest, age: millis, problem, lastDrill }, now) {

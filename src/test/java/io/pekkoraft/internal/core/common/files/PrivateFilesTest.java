@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
-import io.pekkoraft.internal.recovery.backup.ScratchSpace;
-import io.pekkoraft.internal.store.rocksdb.LocalFiles;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,19 +40,6 @@ class PrivateFilesTest {
     }
 
     assertThat(readableByOthers(root)).isEmpty();
-  }
-
-  @Test
-  @DisplayName("other users can't read the copy of a group in the scratch space")
-  void scratchSpace() throws Exception {
-    openToAll(root);
-    try (var files = new LocalFiles(1 << 20);
-        var copy = new ScratchSpace(files, root.resolve("scratch"), () -> 1).open(0, 0)) {
-      copy.staged().create(0);
-
-      assertThat(root.resolve("scratch")).isNotEmptyDirectory();
-      assertThat(readableByOthers(root)).isEmpty();
-    }
   }
 
   @Test

@@ -1,0 +1,200 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.core.common.values.BackupProgressValue;
+import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.backup.StagedGroups;
+import io.pekkoraft.internal.recovery.export.Exporter;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import io.pekkoraft.internal.store.replica.StoreException;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import io.pekkoraft.internal.store.schema.EntityCopy;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+
+/**
+ * Restores event groups into a {@link Scratch} directory, and reads them there: for the restore
+ * drill, and for one entity as of a time. Only the command line uses this class. The methods block,
+ * and throw a {@link BackupException}. For one use.
+ */
+public final class ScratchRestore {
+  private final Scratch scratch;
+  private final Consumer<BackupProgress> progress;
+  private long totalBytes;
+  private long doneBytes;
+
+  /**
+   * @param progress may throw, which cancels the restore
+   */
+  public ScratchRestore(Scratch scratch, Consumer<BackupProgress> progress) {
+    this.scratch = scratch;
+    this.progress = progress;
+  }
+
+  private void advance(long bytes) {
+    doneBytes += bytes;
+    progress.accept(
+        new BackupProgressValue(
+            doneBytes, Math.min(1, (double) doneBytes / Math.max(1, totalBytes))));
+  }
+
+  /**
+   * Reads one entity as it was at a time. Of the segments, only that entity is kept.
+   *
+   * @param maxBytes the limit for the entity in memory
+   */
+  public EntityCopy entity(
+      RestorePlanner planner, String persistenceId, Instant time, long maxBytes) {
+    var steps = planner.to(RestorePoint.at(time));
+    var own = Slices.groupOf(persistenceId, steps.groups());
+    totalBytes = steps.base().bytesOfGroup(own) + steps.bytes();
+    var entity = new EntityCopy(persistenceId, maxBytes);
+    try (var staged = scratch.groups(own, own)) {
+      steps.readBase(base -> fill(staged, base, own));
+      staged.replicasOf(own).get(0).read(entity::addFrom);
+    }
+    while (steps.applyNext(
+        (group, changes) -> entity.add(group == own ? changes : Mutations.NONE), this::advance)) {}
+    if (!entity.exists()) {
+      throw planner
+          .archive()
+          .refused(
+              "has no entity "
+                  + persistenceId
+                  + " at "
+                  + time
+                  + ". Check its type and id, and choose a time before its deletion.");
+    }
+    return entity;
+  }
+
+  private void fill(StagedGroups staged, BackupDirectory backup, int group) {
+    scratch.requireRoom().accept(backup.bytesOfGroup(group));
+    staged.fill(backup, group, this::advance);
+  }
+
+  /**
+   * Restores each event group of a single backup, reads all of its records, and returns its time.
+   */
+  public Instant drill(BackupDirectory backup) {
+    totalBytes = backup.info().bytes();
+    for (var number = 0; number < backup.positions().size(); number++) {
+      var group = number;
+      restoreAndRead(group, staged -> fill(staged, backup, group));
+    }
+    return backup.info().time();
+  }
+
+  /**
+   * Runs the restore drill: restores the newest state of each event group, reads all of its
+   * records, and stores the result in the archive. Checksums alone would not show that RocksDB can
+   * open the files, or that an entity still has all of its events.
+   *
+   * <p>A failure that says nothing about the archive, such as a full disk or a timeout, is thrown
+   * without being stored. So it neither blocks the expiry nor counts as a drill.
+   *
+   * @return the time that was restored
+   * @throws BackupException with the reason {@code DAMAGED} if the drill has failed
+   */
+  public Instant drill(Archive archive, InstantSource clock) {
+    var damage = new ArrayList<Damage>();
+    var planner = archive.planner().reportingTo(damage::add);
+    var end = planner.catalog().end();
+    var base = planner.newestOf(it -> it.last().equals(end)).map(BackupChain::base);
+    var failure = Archive.damageOf(() -> restoreAll(planner));
+    var report =
+        new DrillReport(
+            base.map(BaseBackup::folder),
+            clock.instant().truncatedTo(ChronoUnit.MILLIS),
+            failure.map(BackupException::getMessage),
+            damage.stream().findFirst());
+    store(report, archive);
+    if (failure.isPresent()) {
+      throw new BackupException(
+          BackupException.Reason.DAMAGED,
+          "The restore drill has failed. "
+              + failure.get().getMessage()
+              + failure.map(Throwable::getCause).map(it -> " " + Causes.reasonOf(it)).orElse(""));
+    }
+    return planner.to(RestorePoint.newest()).time();
+  }
+
+  private static void store(DrillReport report, Archive archive) {
+    try {
+      report.appendTo(archive);
+    } catch (BackupException e) {
+      throw new BackupException(
+          report.failure().isEmpty()
+              ? BackupException.Reason.FAILED
+              : BackupException.Reason.DAMAGED,
+          report
+                  .failure()
+                  .map("The restore drill has failed. "::concat)
+                  .orElse("The restore drill has passed.")
+              + " The cluster will not learn of this result, because it can't be stored: "
+              + e.getMessage());
+    }
+  }
+
+  /** One group after the other, because the whole store may not fit on one disk. */
+  private void restoreAll(RestorePlanner planner) {
+    var plan = planner.to(RestorePoint.newest());
+    totalBytes = plan.base().info().bytes() + plan.groups() * plan.bytes();
+    for (var number = 0; number < plan.groups(); number++) {
+      var group = number;
+      var steps = planner.to(RestorePoint.newest());
+      restoreAndRead(
+          group,
+          staged -> {
+            steps.readBase(base -> fill(staged, base, group));
+            while (steps.applyNext(staged::write, this::advance)) {
+              scratch.requireRoom().accept(0);
+            }
+          });
+    }
+  }
+
+  private void restoreAndRead(int group, Consumer<StagedGroups> restore) {
+    try (var staged = scratch.groups(group, group)) {
+      restore.accept(staged);
+      staged.replicasOf(group).get(0).read(handle -> readAll(group, handle));
+      staged.discard(group);
+    } catch (StorageEngine.Damaged e) {
+      throw unreadable(group, e);
+    }
+  }
+
+  private ReadHandle readAll(int group, ReadHandle handle) {
+    try {
+      Exporter.readAll(handle, share -> advance(0));
+      return handle;
+    } catch (CancellationException e) {
+      throw e;
+    } catch (StoreException e) {
+      throw e.isDamage() ? unreadable(group, e) : e;
+    } catch (RuntimeException e) {
+      throw unreadable(group, e);
+    }
+  }
+
+  /** The cause may name an entity, so it is left out of the message that the archive keeps. */
+  private static BackupException unreadable(int group, RuntimeException cause) {
+    return new BackupException(
+        BackupException.Reason.DAMAGED,
+        "Group "
+            + Placement.groupName(group)
+            + " has missing or malformed records after its restore, although all checksums match."
+            + " See `pekko-raft ctl status` for the result of the scrub.",
+        cause);
+  }
+}

@@ -1,0 +1,108 @@
+package io.pekkoraft.internal.store.transfer;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.core.transport.node.TypedService;
+import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
+import io.pekkoraft.internal.store.replica.HeldHandles;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.writer.EventWriters;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Pauses the writer of an event group, on any node, so that a backup can find an instant at which
+ * no group changes. Thread-safe.
+ */
+public final class WriterPauses {
+  /** The longest pause of a writer. A local timer ends it, because the caller may die. */
+  public static final Duration MAX_PAUSE = Duration.ofMillis(800);
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  private final ActorSystem<?> system;
+  private final EventWriters writers;
+  private final Executor blocking;
+
+  /** The actions that end the pauses of this node's writers. */
+  private final HeldHandles<Runnable> resumptions;
+
+  private final TypedService<Begin, Begun> beginning;
+  private final TypedService<Long, Empty> ending;
+
+  private record Begin(int group, PeerId peer) {}
+
+  private record Begun(long id, long groupId, long lastBatch) {}
+
+  /**
+   * A pause that has begun.
+   *
+   * @param lastBatch the last batch that the writer committed before the pause
+   * @param resume ends the pause early, without blocking
+   */
+  public record Pause(long groupId, long lastBatch, Runnable resume) {}
+
+  /**
+   * @param node empty without a cluster
+   */
+  public WriterPauses(ActorSystem<?> system, Optional<RaftNode> node, EventWriters writers) {
+    this.system = system;
+    this.writers = writers;
+    this.blocking = RaftDispatchers.blocking(system);
+    this.resumptions =
+        new HeldHandles<>(MAX_PAUSE, Runnable::run, SystemClock.of(system), blocking);
+    this.beginning =
+        new TypedService<>(node, "raft-writer-pause/1", Begin.class, Begun.class, this::onBegin);
+    this.ending =
+        new TypedService<>(node, "raft-writer-resume/1", Long.class, Empty.class, this::onEnd);
+  }
+
+  /**
+   * Pauses the writer on the node of a group's leader for at most {@link #MAX_PAUSE}. Completes
+   * when no batch is in flight.
+   *
+   * @param group the number of the group
+   * @param node the node of {@code leader}; empty without a cluster
+   */
+  public CompletableFuture<Pause> begin(int group, PeerId leader, Optional<Address> node) {
+    return beginning
+        .call(node, new Begin(group, leader), TIMEOUT)
+        .thenApply(
+            it ->
+                new Pause(it.groupId(), it.lastBatch(), () -> ending.call(node, it.id(), TIMEOUT)));
+  }
+
+  private CompletionStage<Begun> onBegin(Begin request) {
+    var drained = new CompletableFuture<Void>();
+    var resume = writers.of(request.group()).pause(MAX_PAUSE, () -> drained.complete(null));
+    return SystemClock.of(system)
+        .orTimeout(drained, MAX_PAUSE)
+        .thenApplyAsync(done -> readPosition(request, resume), blocking)
+        .whenComplete(
+            (begun, failure) -> {
+              if (failure != null) {
+                resume.run();
+              }
+            });
+  }
+
+  private Begun readPosition(Begin request, Runnable resume) {
+    try (var handle =
+        NodeStore.get(system).pin(Placement.groupName(request.group()), request.peer())) {
+      return new Begun(resumptions.hold(resume), handle.group().value(), handle.lastBatch());
+    }
+  }
+
+  private CompletionStage<Empty> onEnd(long id) {
+    resumptions.release(id);
+    return CompletableFuture.completedStage(new Empty());
+  }
+}
