@@ -7,8 +7,6 @@ import io.pekkoraft.tool.migration.Source;
 import io.pekkoraft.tool.migration.file.ExportSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -26,20 +24,14 @@ final class FromExportCommand extends ImportCommand {
   @Option(
       names = "--accept-edits",
       description =
-          "Confirms that projections must be reset if the ids, tags or payloads that they have read"
-              + " were edited.")
+          "Imports a file whose ids, tags or payloads were edited. It takes no projections, so all"
+              + " of them must be rebuilt.")
   private boolean acceptsEdits;
-
-  @Option(
-      names = "--keep-projection",
-      paramLabel = "NAME",
-      description = "Lets this projection continue, because the edits do not change its results.")
-  private Set<String> keptProjections = new HashSet<>();
 
   @Override
   Source open() {
     requireUsage(Files.isRegularFile(file), "[" + file + "] is not a file.");
-    return new ExportSource(file, acceptsEdits, keptProjections);
+    return new ExportSource(file, acceptsEdits);
   }
 
   @Override

@@ -123,7 +123,10 @@ public record ProjectionState(
     NONE,
     CREATED,
     REBUILT,
-    /** It was imported together with edits of its source, and can't run until it is rebuilt. */
+    /**
+     * Version 0.3.0 has imported the projection with an edited source. It can't run until it is
+     * rebuilt.
+     */
     OUTDATED
   }
 

@@ -10,11 +10,11 @@ import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Item;
 import io.pekkoraft.tool.migration.Row;
 import io.pekkoraft.tool.migration.ScanContext;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -34,11 +34,12 @@ final class EntityLines {
 
   private final Line.Header header;
   private final OffsetAssignment offsets;
-  private final FeedEdits edits;
+
   private final MissingHistory missing;
   private final DiskTables.Table histories;
   private final DiskTables.Table withSnapshot;
   private final Findings findings;
+  private Optional<String> firstEdited = Optional.empty();
 
   /**
    * What the lines of an id have said so far.
@@ -72,14 +73,11 @@ final class EntityLines {
   }
 
   EntityLines(
-      Line.Header header,
-      OffsetAssignment offsets,
-      FeedEdits edits,
-      MissingHistory missing,
-      ScanContext scan) {
+      Line.Header header, OffsetAssignment offsets, MissingHistory missing, ScanContext scan) {
+
     this.header = header;
     this.offsets = offsets;
-    this.edits = edits;
+
     this.missing = missing;
     this.histories = scan.table("histories");
     this.withSnapshot = scan.table("with-snapshot");
@@ -103,11 +101,23 @@ final class EntityLines {
         new History(
             exportedId, number, head, line.highestSequenceNr(), line.offset(), line.deletedTo());
     histories.put(DiskTables.key(id), history.encode());
+    var now = new Origin(id, List.of());
+    noteEdit(id, !exportedId.equals(id));
     if (line.deletedTo() > 0) {
       line.origin()
           .ifPresentOrElse(
-              origin -> edits.compareDeletedEvents(origin, id),
-              () -> missing.addDeletedEventsOf(id));
+              origin -> missing.inheritMarks(origin, now), () -> missing.addDeletedEventsOf(id));
+    }
+  }
+
+  /** The id of the first entity with a renamed, retagged, changed or inserted event or state. */
+  Optional<String> firstEdited() {
+    return firstEdited;
+  }
+
+  private void noteEdit(String id, boolean isEdited) {
+    if (isEdited && firstEdited.isEmpty()) {
+      firstEdited = Optional.of(id);
     }
   }
 
@@ -138,11 +148,9 @@ final class EntityLines {
             Set.copyOf(line.tags()));
     offsets.add(new Row(id, new Item.Event(event), line.offset()), history.exportedId);
     var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream());
-    edits.compare(
-        Part.EVENTS,
-        line.origin(),
-        new Origin(id, line.tags()),
-        isRewritten(line.origin(), line.offset(), values));
+    var now = new Origin(id, line.tags());
+    noteEdit(id, isEdited(line.origin(), now, line.offset(), values));
+    line.origin().ifPresent(origin -> missing.inheritMarks(origin, now));
   }
 
   void add(Line.Snapshot line) {
@@ -178,17 +186,19 @@ final class EntityLines {
             ? new Item.DeletedState(line.revision(), time, tag)
             : new Item.State(line.revision(), time, LinePayloads.of(line.payload().get()), tag);
     offsets.add(new Row(id, state, line.offset()), history.exportedId);
-    edits.compare(
-        Part.STATE,
-        line.origin(),
-        new Origin(id, line.tags()),
-        isRewritten(line.origin(), line.offset(), line.payload().stream()));
+    noteEdit(
+        id,
+        isEdited(
+            line.origin(), new Origin(id, line.tags()), line.offset(), line.payload().stream()));
   }
 
-  /** Whether an exported line has another content or place, or a new one lies among them. */
-  private boolean isRewritten(Optional<Origin> origin, long offset, Stream<Line.Value> values) {
+  /**
+   * Whether an exported line has another id, tag, content or place, or a new one lies among them.
+   */
+  private boolean isEdited(
+      Optional<Origin> origin, Origin now, long offset, Stream<Line.Value> values) {
     return origin.isPresent()
-        ? offset == 0 || values.anyMatch(LinePayloads::isEdited)
+        ? !origin.get().equals(now) || offset == 0 || values.anyMatch(LinePayloads::isEdited)
         : offset != 0 && header.offset() != 0;
   }
 

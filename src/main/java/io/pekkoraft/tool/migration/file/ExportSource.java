@@ -11,10 +11,7 @@ import io.pekkoraft.tool.migration.RowSource;
 import io.pekkoraft.tool.migration.ScanContext;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Set;
-import java.util.StringJoiner;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
@@ -22,47 +19,39 @@ import java.util.function.Consumer;
  *
  * <p>An export has more than entities, and its user may have edited it, for example to rename ids.
  * So this class passes each line of the {@link ExportFile} to the class for its type: {@link
- * EntityLines}, {@link ProjectionLines} or {@link MissingHistory}. After the last line, it asks
- * {@link FeedEdits} which projections have read what was edited.
+ * EntityLines}, {@link ProjectionLines} or {@link MissingHistory}.
+ *
+ * <p>A projection that has read the old events would continue from its offset, and never see the
+ * edits before it. So a file with edited events or states is imported without its projections.
  *
  * <p>The target gets the missing history first, then the entities through the pipeline, and at last
  * the projections.
  */
 public final class ExportSource implements RowSource {
-  private static final String EDITED_FEEDS =
-      "Edits have changed the results of these queries. Reset each projection that reads one and"
+  private static final String EDITED =
+      "Events or states were edited, beginning with those of this id. Reset each projection that"
           + " stores its offset elsewhere, such as a JdbcProjection. --accept-edits confirms that.";
-  private static final String OUTDATED =
-      "These projections have read what was edited, and won't run until they are rebuilt."
-          + " --accept-edits confirms that, and --keep-projection exempts one.";
-  private static final String LOST_PLACE =
-      "These projections may skip or repeat events, which have moved between their instances or"
-          + " past their offsets. Remove --keep-projection. If one had processed everything, you"
-          + " can instead set all its offsets in the file to the header's `offset`.";
+  private static final String LEFT_OUT =
+      "These projections are not imported, because of the edits. Each is rebuilt from the first"
+          + " event, and repeats its side effects. --accept-edits confirms that.";
 
   private final Path file;
   private final boolean acceptsEdits;
-  private final Set<String> keptProjections;
+
   private final Map<String, ProjectionLines> projections = new TreeMap<>();
-  private final Set<String> outdated = new TreeSet<>();
 
   // The header sets these.
   private Line.Header header;
   private MissingHistory missing;
-  private FeedEdits edits;
+
   private OffsetAssignment offsets;
   private EntityLines entities;
 
   private long lastOffset;
-  private boolean isEdited;
 
-  /**
-   * @param keptProjections continue from their offsets, although their sources were edited
-   */
-  public ExportSource(Path file, boolean acceptsEdits, Set<String> keptProjections) {
+  public ExportSource(Path file, boolean acceptsEdits) {
     this.file = file.toAbsolutePath().normalize();
     this.acceptsEdits = acceptsEdits;
-    this.keptProjections = keptProjections;
   }
 
   @Override
@@ -90,19 +79,16 @@ public final class ExportSource implements RowSource {
     ExportFile.read(file, (line, number) -> add(line, number, scan, rows));
     entities.finish();
     lastOffset = offsets.finish();
-    CopyFailures.require(
-        projections.keySet().containsAll(keptProjections),
-        "--keep-projection must name one of " + projections.keySet() + ".");
-    projections.forEach(
-        (name, projection) -> {
-          projection.finish(offsets);
-          if (projection.isOutdatedBy(edits) && !keptProjections.contains(name)) {
-            outdated.add(name);
-            scan.findings().ambiguity(acceptsEdits, OUTDATED, name);
-          } else if (keptProjections.contains(name) && projection.hasLostItsPlace(edits)) {
-            scan.findings().obstacle(LOST_PLACE, name);
-          }
-        });
+    projections.values().forEach(ProjectionLines::finish);
+    entities
+        .firstEdited()
+        .ifPresent(
+            id -> {
+              scan.findings().ambiguity(acceptsEdits, EDITED, id);
+              projections
+                  .keySet()
+                  .forEach(name -> scan.findings().ambiguity(acceptsEdits, LEFT_OUT, name));
+            });
   }
 
   private void add(Line line, long number, ScanContext scan, Consumer<Row> rows) {
@@ -145,16 +131,8 @@ public final class ExportSource implements RowSource {
     }
     header = first;
     missing = new MissingHistory(scan);
-    edits =
-        new FeedEdits(
-            scan,
-            missing,
-            feed -> {
-              isEdited = true;
-              scan.findings().ambiguity(acceptsEdits, EDITED_FEEDS, feed);
-            });
     offsets = new OffsetAssignment(header.offset(), scan, rows);
-    entities = new EntityLines(header, offsets, edits, missing, scan);
+    entities = new EntityLines(header, offsets, missing, scan);
   }
 
   private ProjectionLines projection(String name) {
@@ -174,7 +152,9 @@ public final class ExportSource implements RowSource {
     for (var old : target.projections()) {
       target.ask(new Clear(old.name(), old.header().generation(), /* drops= */ true));
     }
-    projections.forEach((name, projection) -> projection.write(target, outdated.contains(name)));
+    if (entities.firstEdited().isEmpty()) {
+      projections.values().forEach(projection -> projection.write(target));
+    }
   }
 
   @Override
@@ -185,11 +165,11 @@ public final class ExportSource implements RowSource {
           + lastOffset
           + ".";
     }
-    var lines = new StringJoiner("\n");
-    outdated.forEach(
-        name -> lines.add("When the application has started, run: pekko-raft ctl rebuild " + name));
-    var others =
-        isEdited || !outdated.isEmpty() ? "Projections of unchanged queries" : "Projections";
-    return lines.add(others + " continue from their stored offsets.").toString();
+    return entities.firstEdited().isEmpty()
+        ? "Projections continue from their stored offsets."
+        : "No projection was imported, because the file was edited. Rebuild all projections: start"
+              + " the application, and wait until `pekko-raft ctl projections` shows no lag. If"
+              + " events were deleted, a projection begins only after `pekko-raft ctl rebuild NAME"
+              + " --force`.";
   }
 }

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.migration.file;
 
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PersistenceIds;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.recovery.export.Origin;
@@ -11,12 +13,10 @@ import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.schema.Topic;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
-import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.ScanContext;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -79,38 +79,41 @@ final class MissingHistory {
 
   /** Marks the events that another journal has deleted. Their tags and offsets are unknown. */
   void addDeletedEventsOf(String id) {
-    var topics = LineTopics.of(Part.EVENTS, new Origin(id, List.of()));
-    addMarkWithoutOffset(topics.slice(), Topic.ANY_TAG);
-    topics.all().stream()
-        .filter(MissingHistory::takesMarks)
-        .forEach(topic -> addMarkWithoutOffset(topics.slice(), topic.hash()));
+    var slice = Slices.sliceOf(id);
+    addMarkWithoutOffset(slice, Topic.ANY_TAG);
+    topicsOf(new Origin(id, List.of())).forEach(topic -> addMarkWithoutOffset(slice, topic.hash()));
   }
 
   /**
-   * Notes that an edit has put a line into a topic and slice. Deleted events are not in the file,
-   * but the same edit might have put them there too. So the topic gets a mark if the former entity
-   * type of the line has any. That is known only when the whole file has been read.
+   * Notes the topics into which an edit has put an event. Deleted events are not in the file, but
+   * the same edit might have put them there too. So such a topic gets a mark if the former entity
+   * type of the event has any. That is known only when the whole file has been read.
    */
-  void inheritMarks(int slice, Topic topic, Topic formerType) {
-    if (takesMarks(topic)) {
-      inheritedMarks.put(DiskTables.key("", slice, topic.hash(), formerType.hash()), PRESENT);
+  void inheritMarks(Origin exported, Origin now) {
+    if (exported.equals(now)) {
+      return;
+    }
+    var former = topicsOf(exported);
+    var isRenamed = !exported.persistenceId().equals(now.persistenceId());
+    var slice = Slices.sliceOf(now.persistenceId());
+    for (var topic : topicsOf(now)) {
+      if (isRenamed || !former.contains(topic)) {
+        inheritedMarks.put(DiskTables.key("", slice, topic.hash(), former.get(0).hash()), PRESENT);
+      }
     }
   }
 
-  private static boolean takesMarks(Topic topic) {
-    return Set.of(Kind.EVENTS_BY_TYPE, Kind.EVENTS_BY_TAG, Kind.ALL_EVENTS).contains(topic.kind());
-  }
-
-  /** Whether a deleted event of a slice may have had a tag. */
-  boolean mayHaveDeletedEvents(int slice, Topic tag) {
-    return isMarked(slice, tag.hash()) || isMarked(slice, Topic.ANY_TAG);
-  }
-
-  private boolean isMarked(int slice, int topic) {
-    return deletionMarks
-        .entries(DiskTables.key("", slice, topic), DiskTables.key("", slice, topic, Long.MAX_VALUE))
-        .findAny()
-        .isPresent();
+  /** The topics of an event that have deletion marks, beginning with that of its entity type. */
+  private static List<Topic> topicsOf(Origin event) {
+    var id = event.persistenceId();
+    var namespace = Namespace.of(id);
+    var topics = new ArrayList<Topic>();
+    topics.add(
+        new Topic(
+            Kind.EVENTS_BY_TYPE, namespace.qualify(PersistenceIds.typeOf(Namespace.local(id)))));
+    topics.add(new Topic(Kind.ALL_EVENTS, namespace.prefix()));
+    event.tags().forEach(tag -> topics.add(new Topic(Kind.EVENTS_BY_TAG, namespace.qualify(tag))));
+    return topics;
   }
 
   /**

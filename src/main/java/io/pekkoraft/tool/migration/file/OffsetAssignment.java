@@ -1,13 +1,10 @@
 package io.pekkoraft.tool.migration.file;
 
-import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.projection.state.Skip;
 import io.pekkoraft.internal.recovery.export.Line;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.store.Offsets;
-import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.tool.migration.CopyFailures;
@@ -15,10 +12,8 @@ import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Item;
 import io.pekkoraft.tool.migration.Row;
 import io.pekkoraft.tool.migration.ScanContext;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -109,33 +104,6 @@ final class OffsetAssignment {
     out.accept(new Row(row.id(), row.item(), offset));
   }
 
-  /** Lets the stored offset of a projection follow its event, which it would else get again. */
-  Payload follow(Payload stored) {
-    return numberOf(stored)
-        .map(offset -> Bytes.wrap(RecordOutput.utf8(Long.toString(afterMove(offset)))))
-        .map(bytes -> new Payload(stored.serializerId(), stored.manifest(), bytes))
-        .orElse(stored);
-  }
-
-  /** Lets the reference to a skipped event follow that event. */
-  Skip follow(Skip skip) {
-    return skip.number()
-        .map(offset -> Long.toString(afterMove(offset)))
-        .map(it -> new Skip(skip.instance(), it, skip.reason(), skip.cause(), skip.at()))
-        .orElse(skip);
-  }
-
-  /** Whether a row is on the other side of a stored offset after the moves. */
-  boolean isCrossed(long stored) {
-    var offset = Offsets.ofWhole(stored);
-    return moved
-        .entries(
-            DiskTables.key("", offset - 2 * maxDistance),
-            DiskTables.key("", offset + 2 * maxDistance + 1))
-        .map(entry -> DiskTables.numberOf(entry.key(), 0))
-        .anyMatch(row -> (row <= offset) != (afterMove(row) <= afterMove(offset)));
-  }
-
   /** The gaps of each slice, without the offsets that renamed or added rows have there. */
   List<List<OffsetRange>> gapsBySlice(List<Line.Gap> exported) {
     var bySlice = Stream.<List<OffsetRange>>generate(ArrayList::new).limit(Slices.COUNT).toList();
@@ -168,17 +136,5 @@ final class OffsetAssignment {
     var gap = gaps.remove(gaps.size() - 1);
     gaps.add(new OffsetRange(gap.after(), offset - 1));
     gaps.add(new OffsetRange(offset, gap.to()));
-  }
-
-  /** The new offset of the row that was exported with this one; any other offset stays. */
-  long afterMove(long offset) {
-    var distance = moved.get(DiskTables.key("", Offsets.ofWhole(offset)));
-    return offset + distance.map(it -> new RecordInput(it).number()).orElse(0L);
-  }
-
-  private static Optional<Long> numberOf(Payload stored) {
-    return Optional.of(stored)
-        .filter(it -> ReadablePayload.isSequence(it.serializerId(), it.manifest()))
-        .map(it -> Long.valueOf(new String(it.bytes().toArray(), StandardCharsets.UTF_8)));
   }
 }

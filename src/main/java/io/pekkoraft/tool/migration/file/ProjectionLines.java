@@ -4,7 +4,6 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.values.KeyType;
 import io.pekkoraft.internal.projection.state.Gap;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
@@ -13,7 +12,6 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
-import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
 import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.RowKeys;
@@ -24,7 +22,6 @@ import io.pekkoraft.internal.projection.state.ViewState.Indexes;
 import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.projection.state.ViewState.Reservation;
 import io.pekkoraft.internal.recovery.export.Line;
-import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
@@ -38,15 +35,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 
 /**
  * Collects the lines of one projection in an export, and stores it with its offsets and its view.
  *
- * <p>Whether it can continue is known only when all edits of the file are known: its offsets must
- * follow the events that {@link OffsetAssignment} has moved, and {@link FeedEdits} may make it
- * outdated. So its rows wait on disk, and are written after the entities.
+ * <p>An edit anywhere in the file keeps all projections from being imported. So the rows wait on
+ * disk until the whole file has been read, and are written after the entities.
  */
 final class ProjectionLines {
   private static final int COMMIT_BYTES = 128 << 10;
@@ -57,10 +51,9 @@ final class ProjectionLines {
   private final List<Skip> skips = new ArrayList<>();
   private final Map<String, KeyType> keyTypes = new HashMap<>();
   private final DiskTables.Table rows;
-  private List<Instance> instances;
+  private final List<Instance> instances;
   private long rowCount;
   private boolean lacksIndexKeys;
-  private boolean hasCrossedOffset;
 
   /**
    * @param number of the line
@@ -140,64 +133,22 @@ final class ProjectionLines {
     return state;
   }
 
-  void finish(OffsetAssignment moves) {
+  void finish() {
     long expected = line.view().map(Line.View::rows).orElse(0L);
     ExportFile.atLine(
         number,
-        () -> {
-          CopyFailures.require(
-              rowCount == expected,
-              "The view has " + expected + " rows, but the file has " + rowCount + ".");
-          hasCrossedOffset = places().anyMatch(moves::isCrossed);
-          instances = instances.stream().map(it -> following(moves, it)).toList();
-          offsets.replaceAll((key, offset) -> offset.next(0, offset.value().map(moves::follow)));
-          if (sources().findAny().isPresent()) {
-            skips.replaceAll(moves::follow);
-          }
-        });
-  }
-
-  private static Instance following(OffsetAssignment moves, Instance instance) {
-    return instance.withShares(
-        instance.ownership().shares().stream()
-            .map(share -> new Share(share.feed(), moves.afterMove(share.after())))
-            .toList());
-  }
-
-  /** The offsets from which the parts of its source continue. */
-  private LongStream places() {
-    var stored = List.copyOf(offsets.values());
-    var state =
-        new ProjectionState(line.projection(), Header.NONE, Optional.empty(), instances, stored);
-    return Positions.of(state).stream().mapToLong(Feed.Position::processedTo);
-  }
-
-  boolean isOutdatedBy(FeedEdits edits) {
-    return line.start() == Origin.OUTDATED
-        || !offsets.isEmpty() && sources().anyMatch(edits::isEdited);
-  }
-
-  /**
-   * Whether it may skip or repeat events that have passed its offset, or gone to another instance.
-   */
-  boolean hasLostItsPlace(FeedEdits edits) {
-    // An instance that has not told its sources yet will read them from the beginning.
-    var ofNewInstances = instances.stream().filter(it -> it.sources().isEmpty()).mapToLong(it -> 0);
-    var differ = LongStream.concat(places(), ofNewInstances).distinct().count() > 1;
-    return hasCrossedOffset || differ && sources().anyMatch(edits::hasLostLines);
-  }
-
-  private Stream<Feed> sources() {
-    return line.instances().stream().flatMap(it -> it.sources().stream());
+        () ->
+            CopyFailures.require(
+                rowCount == expected,
+                "The view has " + expected + " rows, but the file has " + rowCount + "."));
   }
 
   /** The target must not have the projection. */
-  void write(RaftStorage target, boolean isOutdated) {
+  void write(RaftStorage target) {
     var stored = target.projection(line.projection());
     var generation = Stages.await(stored.state(Optional.empty())).header().generation();
-    var start = line.start() == Origin.OUTDATED ? Origin.CREATED : line.start();
-    var header =
-        new Header(generation, isOutdated ? Origin.OUTDATED : start, new Pause(line.paused(), 1));
+
+    var header = new Header(generation, line.start(), new Pause(line.paused(), 1));
     var view = line.view().map(this::emptyView);
     target.ask(
         new ImportProjection(

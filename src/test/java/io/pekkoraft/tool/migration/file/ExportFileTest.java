@@ -19,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -69,12 +68,12 @@ class ExportFileTest {
     file = directory.resolve("export.jsonl");
   }
 
-  private List<Row> read(String text, boolean acceptsEdits, String... kept) throws IOException {
+  private List<Row> read(String text, boolean acceptsEdits) throws IOException {
     Files.writeString(file, text.replace('\'', '"'));
     var scan =
         PipelineParts.scan(new RowRules(new Findings(report::add), false, false, false), scratch);
     var rows = new ArrayList<Row>();
-    new ExportSource(file, acceptsEdits, Set.of(kept)).read(scan, rows::add);
+    new ExportSource(file, acceptsEdits).read(scan, rows::add);
     PipelineParts.requireNoObstacles(scan.findings());
     return rows;
   }
@@ -156,7 +155,7 @@ class ExportFileTest {
   void editedJson() throws IOException {
     var edited = FILE.replaceFirst("\\[\\d+],'base64':'\\w+'", "[7]");
 
-    assertThatThrownBy(() -> read(edited, false)).hasMessageContaining("events by type");
+    assertThatThrownBy(() -> read(edited, false)).hasMessageContaining("were edited");
     assertThat(read(edited, true))
         .map(row -> ((Item.Event) row.item()).value().payload())
         .map(it -> ReadablePayload.of(it.serializerId(), "", it.bytes().toArray()).orElseThrow())
@@ -164,41 +163,18 @@ class ExportFileTest {
   }
 
   @Test
-  @DisplayName("a projection is outdated only if its own tag gains or loses an event")
-  void retagged() {
+  @DisplayName("any edit of an id or a tag leaves out all projections, and needs a confirmation")
+  void edited() throws IOException {
     var event = "'id':'b','sequenceNr':1";
-    var gained = FILE.replace(event, event + ",'tags':['t']");
-    var lost = FILE.replace("},'origin':'AWIA'", "},'origin':'AWIBAXQ='");
-
-    assertThatThrownBy(() -> read(gained, false)).hasMessageEndingWith("  p");
-    assertThatThrownBy(() -> read(lost, false)).hasMessageEndingWith("  p");
-    assertThatThrownBy(() -> read(gained.replace("['t']", "['u']"), false))
-        .hasMessageEndingWith("events by tag u");
-  }
-
-  @Test
-  @DisplayName("a projection is not kept if events pass its offset, or go to another instance")
-  void keptProjection() throws IOException {
-    var atB =
-        FILE.replace(
-            "'key':'k'}",
-            "'key':'k','payload':{'serializerId':39,'manifest':'SEQ','json':'" + OF_B + "'}}");
-    var below = "'" + TestEvents.idInGroup("N", 0, Slices.COUNT) + "'";
-    var above = "'" + TestEvents.idInGroup("N", 1023, Slices.COUNT) + "'";
-    var withTwo = atB.replace("'instances':[", "'instances':[{'key':'second'},");
-    var bySlices =
-        withTwo.replace(
-            "'EVENTS_BY_TAG','name':'t','maxSlice':1023", "'ALL_EVENTS','maxSlice':511");
-
-    read(withTwo.replace("'a'", below), true, "p");
-    read(atB.replace("'b'", above), true, "p");
     for (var edited :
         List.of(
-            atB.replace("'a'", above),
-            atB.replace("'b'", below),
-            bySlices.replace("'b'", above),
-            withTwo.replace("},'origin':'AWIA'", "},'origin':'AWIBAXQ='"))) {
-      assertThatThrownBy(() -> read(edited, true, "p")).hasMessageContaining("skip or repeat");
+            FILE.replace(event, event + ",'tags':['unrelated']"),
+            FILE.replace("},'origin':'AWIA'", "},'origin':'AWIBAXQ='"),
+            FILE.replace("'b'", "'z'"))) {
+      assertThatThrownBy(() -> read(edited, false))
+          .hasMessageContaining("are not imported")
+          .hasMessageEndingWith("  p");
+      assertThat(read(edited, true)).isNotEmpty();
     }
   }
 

@@ -382,15 +382,13 @@ class ExportSourceTest {
   }
 
   @Test
-  @DisplayName("renamed ids keep their order and deletions, and a kept view repeats no event")
+  @DisplayName("renamed ids keep their order and deletions, and a view is built anew")
   void renamed() throws Exception {
     bash("jq -c '" + RENAME + "' all.jsonl > edited.jsonl");
     assertThat(Slices.sliceOf("note")).isGreaterThan(Slices.sliceOf("memo"));
     assertThat(Shell.run(migrate("edited.jsonl", "edited", 1)).exits(1).err())
-        .contains("  texts", "events by type @tenant:Z", "states by tag t")
-        .doesNotContain("times", "numbered");
-    Shell.run(migrate("edited.jsonl", "edited", 1, "--accept-edits", "--keep-projection=texts"))
-        .exits(0);
+        .contains("are not imported", "  numbered");
+    Shell.run(migrate("edited.jsonl", "edited", 1, "--accept-edits")).exits(0);
 
     try (var app = new App("edited", 1)) {
       app.export("result.jsonl");
@@ -405,8 +403,18 @@ class ExportSourceTest {
                       List.of(new FeedOffset(new Feed(Feed.Kind.EVENTS_BY_TYPE, "Z"), 0)),
                       false)))
           .isNotEmpty();
-      await(app.projections.resume("texts"));
-      app.project("texts", "notes").awaitRow("texts", "note", "C");
+      assertThat(Files.readString(directory.resolve("result.jsonl")))
+          .doesNotContain("\"projection\"");
+      // The source has had deletions, so the projection waits for the operator's consent.
+      app.project("texts", "notes");
+      awaitValue(
+          () ->
+              await(
+                  app.projections
+                      .rebuild("texts", true)
+                      .handle((done, failure) -> failure == null)),
+          isAccepted -> isAccepted);
+      app.awaitRow("texts", "note", "A.BC");
     }
   }
 
@@ -452,7 +460,7 @@ class ExportSourceTest {
   }
 
   @Test
-  @DisplayName("a list of skips survives, with what it lacks, and follows a renamed entity")
+  @DisplayName("a list of skips survives, with what it lacks")
   void skips() throws Exception {
     try (var app = new App("skipping", 1)) {
       app.persist("A|1", 1, "x", "notes", 0);
@@ -462,14 +470,14 @@ class ExportSourceTest {
       app.ask(new Commit("texts", 0, List.of(), Optional.empty(), List.of(skip)));
       app.export("skips.jsonl");
     }
-    var unlisted = " | if .type == \"projection\" then .unlistedSkips = 2 else . end";
-    bash("jq -c '" + RENAME + unlisted + "' skips.jsonl > renamed-skips.jsonl");
-    Shell.run(migrate("renamed-skips.jsonl", "skipped", 1, "--accept-edits")).exits(0);
+    var unlisted = "if .type == \"projection\" then .unlistedSkips = 2 else . end";
+    bash("jq -c '" + unlisted + "' skips.jsonl > more-skips.jsonl");
+    Shell.run(migrate("more-skips.jsonl", "skipped", 1)).exits(0);
 
     try (var app = new App("skipped", 1)) {
       assertThat(await(ProjectionReaders.of(app.system).skipped("texts")))
           .extracting(SkippedEvent::persistenceId)
-          .containsExactly(Optional.of("Z|1"));
+          .containsExactly(Optional.of("A|1"));
       assertThat(await(app.projections.status("texts")).skipped()).isEqualTo(3);
     }
   }
@@ -496,8 +504,7 @@ class ExportSourceTest {
   }
 
   @Test
-  @DisplayName(
-      "the commands of the guide print what it shows, and an outdated view needs a rebuild")
+  @DisplayName("the commands of the guide print what it shows, and a view is rebuilt after an edit")
   void guide() throws Exception {
     var page = Path.of("docs/guide/import.md");
     Files.write(
@@ -517,10 +524,6 @@ class ExportSourceTest {
 
     try (var app = new App("renamed", 1)) {
       app.project("sales", "products");
-      awaitValue(
-          () -> await(app.projections.status("sales")).toString(),
-          it -> it.contains("ctl rebuild sales"));
-      await(app.projections.rebuild("sales", false));
       app.awaitRow("sales", "Article|tea", "12");
     }
     try (var app = new App("retagged", 1)) {
