@@ -14,6 +14,8 @@ final class StandbyMutants {
   private static final String VOTES = "§5.2: a peer does not forget its vote";
   private static final String ERASURE = "own: deleted data leaves a standby by the deadline";
 
+  private static final String ONE_CLUSTER = "own: the directories of a restore form one cluster";
+
   private StandbyMutants() {}
 
   private static Mutant.Edit in(String type, String text, String replacement) {
@@ -48,6 +50,24 @@ final class StandbyMutants {
             CUT,
             Story.PROMOTION,
             in("Standby", "!found.equals(goal) && coordination.isFrozen()", "false")),
+        mutant(
+            "a restore adopts the unfinished directory of another run",
+            ONE_CLUSTER,
+            Story.LOCAL_RESTORE,
+            in("StandbyDirectory", "!found.get().run().equals(run)", "false")),
+        mutant(
+            "a resumed restore accepts an empty directory in place of a finished one",
+            ONE_CLUSTER,
+            Story.LOCAL_RESTORE,
+            in(
+                "LocalRestore",
+                "earlier.isEmpty() || found != StandbyDirectory.State.EMPTY",
+                "true")),
+        mutant(
+            "a directory that is prepared for one decision is published for another",
+            ONE_CLUSTER,
+            Story.LOCAL_RESTORE,
+            in("StandbyDirectory", "!id.equals(cluster.id())", "false")),
         mutant(
             "a promotion trusts the reports from before the freeze",
             CUT,

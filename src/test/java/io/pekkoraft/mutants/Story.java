@@ -204,6 +204,7 @@ enum Story implements LongFunction<String> {
   ARCHIVE_LOCATION(1, new UnitTests("recovery.archive.ArchiveLocationTest")),
   STANDBY(1, new UnitTests("recovery.archive.StandbyTest")),
   PROMOTION(1, new UnitTests("recovery.archive.PromotionTest")),
+  LOCAL_RESTORE(1, new UnitTests("recovery.archive.LocalRestoreTest")),
   ARCHIVE_REQUESTS(1, new UnitTests("recovery.archive.ArchiverRequestsTest")),
   ARCHIVE_FAILOVER(2, ArchiveStories::failover),
   ARCHIVE_EXPIRY(1, ArchiveStories::expiry),

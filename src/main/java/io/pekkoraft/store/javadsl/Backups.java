@@ -15,11 +15,13 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
+import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
+import io.pekkoraft.internal.recovery.archive.SingleBackup;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
-import io.pekkoraft.internal.recovery.backup.Restore;
+import io.pekkoraft.internal.recovery.standby.LocalRestore;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -172,8 +174,10 @@ public final class Backups {
 
   /**
    * Verifies a backup, and writes the data directories of a new cluster from it. Start one node on
-   * each directory afterwards. Blocks; an exception from {@code progress} cancels the restore.
+   * each directory afterwards. Blocks; an exception from {@code progress} cancels the restore. If
+   * the process is killed, the same call resumes the restore.
    *
+   * @param progress called by one thread at a time, which need not be the caller's
    * @throws BackupException if the backup is damaged, or the target has data or does not suit the
    *     backup. Nothing is changed then
    */
@@ -182,7 +186,8 @@ public final class Backups {
     requireNonNull(backup, "backup must not be null");
     requireNonNull(target, "target must not be null");
     requireNonNull(progress, "progress must not be null");
-    return new Restore(BackupDirectory.open(backup), target).run(progress);
+    var source = new SingleBackup(BackupDirectory.open(backup));
+    return LocalRestore.run(() -> source, RestorePoint.newest(), target, progress);
   }
 
   /**
@@ -220,7 +225,7 @@ public final class Backups {
    * @param time empty for all that is archived. Otherwise the result has each write that was
    *     acknowledged before it, and none that began after it, within a skew of 1 s. An event is
    *     included at its own timestamp, and an atomic write as a whole
-   * @param target must keep the number of groups
+   * @param progress called by one thread at a time, which need not be the caller's
    * @throws BackupException with the nearest restorable instants, if the time is uncertain or not
    *     in the archive. After the reason {@code FAILED}, the same call resumes the restore
    */
@@ -250,7 +255,7 @@ public final class Backups {
     requireNonNull(target, "target must not be null");
     requireNonNull(progress, "progress must not be null");
     try (var opened = Archive.at(archive)) {
-      return new Restore(opened.planner().to(point), target).run(progress);
+      return LocalRestore.run(() -> new ArchiveTail(opened), point, target, progress);
     }
   }
 }

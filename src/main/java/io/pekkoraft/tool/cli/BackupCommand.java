@@ -197,7 +197,7 @@ final class BackupCommand {
       description = {
         "Founds a new cluster from a backup, by writing one data directory for each node.",
         "A damaged backup, or a directory with data, is refused, and nothing is changed.",
-        "If the restore of an archive is interrupted, the same command resumes it."
+        "If the restore is interrupted, repeat the same command."
       })
   static final class Restore extends Subcommand {
 

@@ -6,7 +6,11 @@ import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
+import io.pekkoraft.internal.recovery.archive.RestoreSource;
+import io.pekkoraft.internal.recovery.archive.SingleBackup;
+import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.RestorePlan;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.recovery.standby.Coordination;
@@ -45,7 +49,7 @@ final class StandbyCommands {
         paramLabel = "LOCATION",
         description =
             "A directory or s3://BUCKET/PREFIX through which the nodes agree. All must be able to"
-                + " write there. Default: the archive.")
+                + " write there. Default: the archive. A single backup needs this option.")
     private String location;
 
     private ObjectStore open(String archive) {
@@ -71,8 +75,7 @@ final class StandbyCommands {
     @Option(
         names = "--nodes",
         paramLabel = "N",
-        description =
-            "For an archive: the cluster gets N nodes, and each runs this command for its own DIR.")
+        description = "The cluster gets N nodes, and each runs this command for its own DIR.")
     private Integer count;
 
     @Option(
@@ -113,9 +116,15 @@ final class StandbyCommands {
 
     /** Runs one node for each directory, until all have ended. */
     void run(BackupCommand.Subcommand command, RestoreTarget target, RestorePoint end) {
+      var isBackup = command.isBackup();
+      require(!isBackup || !follows, "--follow needs an archive, but BACKUP is a single backup.");
       require(
-          !command.isBackup(),
-          "--follow and --nodes need an archive, but BACKUP is a single backup.");
+          !isBackup || end instanceof RestorePoint.Newest,
+          "--time and --offset need an archive, but BACKUP is a single backup.");
+      require(
+          !isBackup || coordination.location != null,
+          "For a single backup, --nodes needs --coordination: a new directory or S3 location to"
+              + " which all nodes can write.");
       var nodes = new ArrayList<Standby>();
       try (var files = new LocalFiles(MEMORY_BYTES);
           var store = coordination.open(command.location);
@@ -126,7 +135,11 @@ final class StandbyCommands {
                 for (var options : optionsOf(target, end)) {
                   var prefix = target.directories().size() == 1 ? "" : options.node() + ": ";
                   var environment = environment(files, command, prefix, progress);
-                  nodes.add(new Standby(archive, new Coordination(store), options, environment));
+                  RestoreSource source =
+                      isBackup
+                          ? new SingleBackup(new BackupDirectory(archive.store(), ""))
+                          : new ArchiveTail(archive);
+                  nodes.add(new Standby(source, new Coordination(store), options, environment));
                 }
                 if (follows) {
                   nodes.get(0).rehearse();
@@ -148,7 +161,9 @@ final class StandbyCommands {
               index ->
                   new Standby.Options(
                       directories.get(index),
-                      name == null ? "node-" + (index + 1) : name,
+                      name == null
+                          ? Standby.Options.nodeName("node", index, directories.size())
+                          : name,
                       zones.get(index),
                       count == null ? directories.size() : count,
                       target,

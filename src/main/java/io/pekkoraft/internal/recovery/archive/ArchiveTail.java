@@ -1,24 +1,27 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.core.common.values.BackupInfoValue;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
 import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.store.replica.Mutations;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * Reads an archive while it grows, for a standby.
+ * Reads an archive while it grows, for a standby or a restore.
  *
- * <p>A restore takes one {@link BackupChain} from the catalog. A standby outlives its chain: its
+ * <p>The planner takes one {@link BackupChain} from the catalog. A standby outlives its chain: its
  * base backup expires after two weeks, and a segment may get lost after it was applied. So this
  * class asks only whether the next segment continues the running hashes of an {@link ArchiveCut}.
  *
  * <p>The methods block, and throw a {@link BackupException}. Not thread-safe.
  */
-public final class ArchiveTail {
+public final class ArchiveTail implements RestoreSource {
   /** Only a whole search finds the segments after a lost one, or notices an emptied location. */
   private static final int LOOKS_PER_SEARCH = 30;
 
@@ -30,8 +33,12 @@ public final class ArchiveTail {
   /** A base backup, and the cut that its data has. */
   public record Base(String folder, ArchiveCut cut) {}
 
-  /** The writes of one segment, which lead to a cut. */
-  public record Step(ArchiveCut cut, Segment segment) {
+  /**
+   * The writes of one segment, which lead to a cut.
+   *
+   * @param archivedBytes the size of all segments that the archive has received up to this one
+   */
+  public record Step(ArchiveCut cut, Segment segment, long archivedBytes) {
 
     /** Passes on the changes of each group that has any. */
     public void apply(BiConsumer<Integer, Mutations> receiver) {
@@ -45,6 +52,7 @@ public final class ArchiveTail {
   }
 
   /** Finds the newest segment. That takes two requests if there is no new one. */
+  @Override
   public void refresh() {
     var looks = looksUntilSearch;
     looksUntilSearch = 0; // After a failure, too.
@@ -80,25 +88,24 @@ public final class ArchiveTail {
     return planner.catalog();
   }
 
-  /** Identifies the archived cluster. */
+  @Override
+  public ObjectStore store() {
+    return archive.store();
+  }
+
+  @Override
   public long clusterId() {
     return catalog().clusterId();
   }
 
-  /** The end of the newest segment. No base backup may lead there. */
+  @Override
   public ArchiveCut end() {
     return ArchiveCut.endOf(catalog());
   }
 
   // Following.
 
-  /**
-   * Reads the next segment on the way to a goal.
-   *
-   * @return empty if the archive does not continue {@code from}, because it has a gap there, has
-   *     expired, or has another history
-   * @throws BackupException with the reason {@code DAMAGED} if that segment is missing or damaged
-   */
+  @Override
   public Optional<Step> next(ArchiveCut from, ArchiveCut goal) {
     var number = Math.min(segmentAfter(from), goal.segment());
     var stored = segments.read(number);
@@ -106,7 +113,9 @@ public final class ArchiveTail {
     return stored
         .segment()
         .after(from.positions())
-        .map(rest -> new Step(end.with(rest.positionsAt(end.offset())), rest));
+        .map(
+            rest ->
+                new Step(end.with(rest.positionsAt(end.offset())), rest, stored.catalog().bytes()));
   }
 
   /**
@@ -121,12 +130,7 @@ public final class ArchiveTail {
         .reduce(next, Math::min);
   }
 
-  /**
-   * The newest base backup that leads to a goal.
-   *
-   * @param firstSegment the base must need no segment before this one
-   * @param isUsable gets the folder of a base
-   */
+  @Override
   public Optional<Base> baseFor(ArchiveCut goal, long firstSegment, Predicate<String> isUsable) {
     return planner
         .newestOf(
@@ -148,6 +152,15 @@ public final class ArchiveTail {
         archive.base(base).positions());
   }
 
+  @Override
+  public BackupException explain(BackupException error, String folder) {
+    return planner
+        .newestOf(chain -> chain.base().folder().equals(folder))
+        .map(chain -> planner.ofBase(error, chain.base()))
+        .orElse(error);
+  }
+
+  @Override
   public BackupDirectory open(String folder) {
     return new BackupDirectory(archive.store(), folder);
   }
@@ -169,10 +182,27 @@ public final class ArchiveTail {
     return toNewest().base();
   }
 
-  /** The state that a restore to a point gives. */
-  public ArchivedState at(RestorePoint point) {
+  @Override
+  public Selection select(RestorePoint point) {
     var plan = planner.to(point);
-    return stateOf(plan, plan.machines());
+    var found = stateOf(plan, plan.machines());
+    var cut = found.cut();
+    var format = Math.max(cut.format(), plan.base().format());
+    var state =
+        new ArchivedState(
+            new ArchiveCut(cut.end(), cut.generation(), format, cut.positions()),
+            found.snapshots());
+    var base = plan.base().info();
+    var info =
+        new BackupInfoValue(
+            base.id(),
+            plan.time(),
+            base.bytes() + plan.bytes(),
+            base.location(),
+            plan.groups(),
+            base.plainGroups(),
+            List.copyOf(state.snapshots().machines().keySet()));
+    return new Selection(state, plan.route(), plan.base(), info);
   }
 
   /** The newest state that a base backup leads to. If the archive ends in a gap, that is before. */

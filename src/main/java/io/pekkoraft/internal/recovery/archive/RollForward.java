@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
-import io.pekkoraft.internal.recovery.backup.Increments;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Mutations;
@@ -17,8 +16,8 @@ import java.util.function.LongConsumer;
 
 /**
  * Reads the data of a restore: a base backup, and then one segment after the other up to a
- * position. Restores, verifications, the drill and the scrub all use this class, so the checks test
- * the code that a restore runs.
+ * position. Verifications, the drill and the scrub read with this class. A restore into data
+ * directories takes its plan from it, and applies the same checks in {@link ArchiveTail}.
  *
  * <p>A segment with the right name and checksum could still come from a clone of the cluster. So
  * each segment must continue the running hash of each group's batches. Example: the base backup
@@ -27,7 +26,7 @@ import java.util.function.LongConsumer;
  *
  * <p>For one use, by one thread.
  */
-public final class RollForward implements Increments {
+public final class RollForward {
   private final RestorePlanner planner;
   private final ReadAhead segments;
   private final BaseBackup baseEntry;
@@ -38,8 +37,6 @@ public final class RollForward implements Increments {
 
   /** The compressed size of the segments to read, for the progress. */
   private final long bytes;
-
-  private final int format;
 
   private State state;
 
@@ -69,7 +66,6 @@ public final class RollForward implements Increments {
     // If the last segment is damaged, applyNext() reports that, with the last good instant.
     var last = planner.archive().catalogIfIntact(planner.catalog().objectOf(end.segment()));
     this.bytes = last.orElse(planner.catalog()).bytes() - baseEntry.bytesBefore();
-    this.format = last.orElse(planner.catalog()).format();
   }
 
   /** For a background task, which already has the catalog, and has chosen the base backup. */
@@ -81,6 +77,11 @@ public final class RollForward implements Increments {
     return end;
   }
 
+  /** The offset of the last write that is restored. */
+  long offset() {
+    return end.offset();
+  }
+
   long nextSegment() {
     return state.segment();
   }
@@ -90,22 +91,15 @@ public final class RollForward implements Increments {
     return state.positions();
   }
 
-  @Override
   public BackupDirectory base() {
     return base;
   }
 
-  @Override
-  public int format() {
-    return format;
-  }
-
-  @Override
   public Instant time() {
     return end.millis() == 0 ? baseEntry.time() : Instant.ofEpochMilli(end.millis());
   }
 
-  @Override
+  /** The newest snapshots of the machine groups that are not after the end. */
   public SavedMachines machines() {
     try {
       return new ArchivedMachines(planner.archive())
@@ -115,27 +109,15 @@ public final class RollForward implements Increments {
     }
   }
 
-  @Override
-  public long offset() {
-    return end.offset();
-  }
-
-  @Override
-  public long highestOffset() {
-    return planner.catalog().end().offset();
-  }
-
-  @Override
   public long bytes() {
     return bytes;
   }
 
-  @Override
-  public String id() {
-    return baseEntry.folder() + " " + end.offset();
+  RestoreSource.Route route() {
+    return new RestoreSource.Route(
+        baseEntry.folder(), base.info().bytes(), baseEntry.bytesBefore(), bytes);
   }
 
-  @Override
   public int groups() {
     return planner.catalog().groups().count();
   }
@@ -147,7 +129,7 @@ public final class RollForward implements Increments {
     readBase(backup -> backup.verifyFiles(progress));
   }
 
-  @Override
+  /** Lets a caller read the base backup. The error for damage names the last good instant. */
   public void readBase(Consumer<BackupDirectory> reader) {
     try {
       reader.accept(base);
@@ -156,7 +138,7 @@ public final class RollForward implements Increments {
     }
   }
 
-  @Override
+  /** Passes on the changes of the next segment. Returns false after the last segment. */
   public boolean applyNext(BiConsumer<Integer, Mutations> receiver, LongConsumer progress) {
     var stored = segments.read(state.segment());
     var segment = linked(stored.segment());
@@ -193,13 +175,12 @@ public final class RollForward implements Increments {
                     state.segment()));
   }
 
-  @Override
-  public String resumeToken() {
+  /** Describes the segments so far, so that the scrub can {@link #resume} after a restart. */
+  String resumeToken() {
     return RecordJson.tree(state).toString();
   }
 
-  @Override
-  public void resume(String resumeToken, LongConsumer progress) {
+  void resume(String resumeToken, LongConsumer progress) {
     state = RecordJson.read(resumeToken.getBytes(UTF_8), State.class);
     progress.accept(state.bytes());
   }

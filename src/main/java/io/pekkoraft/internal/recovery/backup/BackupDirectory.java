@@ -184,11 +184,16 @@ public final class BackupDirectory {
     return folder.isEmpty() ? store.toString() : store + "/" + folder;
   }
 
-  ObjectStore store() {
+  public ObjectStore store() {
     return store;
   }
 
-  String folder() {
+  /** The format version of the data. */
+  public int format() {
+    return manifest.format();
+  }
+
+  public String folder() {
     return folder;
   }
 

@@ -124,6 +124,18 @@ public final class GroupRewrite {
     }
   }
 
+  /** Like {@link StagedGroups#offsetBound}, but also correct before {@link #finish}. */
+  public long offsetBound(long nowMicros) {
+    var bound = staged.offsetBound(nowMicros);
+    if (keepsGroups()) {
+      return bound;
+    }
+    return regrouping.to().numbers().stream()
+        .flatMap(group -> staged.notAdopted(group).stream())
+        .mapToLong(store -> store.read(handle -> Regrouping.offsetBound(handle, nowMicros)))
+        .reduce(bound, Math::max);
+  }
+
   /**
    * Lets each new group continue where its old ones end. Call it before {@link
    * StagedGroups#offsetBound} and {@link StagedGroups#raiseCeiling}. It gives the same keys on each

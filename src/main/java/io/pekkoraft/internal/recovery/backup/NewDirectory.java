@@ -28,20 +28,9 @@ public final class NewDirectory {
    * @throws BackupException if the path is a file, or a directory with content
    */
   NewDirectory(Path directory) {
-    this(directory, false);
-  }
-
-  /**
-   * @param isResumed whether the directory may have an unfinished restore
-   */
-  NewDirectory(Path directory, boolean isResumed) {
-    this.path = directory.toAbsolutePath().normalize();
-    this.missing =
-        Stream.iterate(path, each -> each != null && Files.notExists(each), Path::getParent)
-            .toList();
+    this(directory.toAbsolutePath().normalize(), missingOf(directory));
     try {
-      if (missing.isEmpty()
-          && (!Files.isDirectory(path) || entriesOf(path).size() > (isResumed ? 1 : 0))) {
+      if (missing.isEmpty() && (!Files.isDirectory(path) || !entriesOf(path).isEmpty())) {
         throw new BackupException(
             BackupException.Reason.REFUSED,
             "[" + path + "] has data. Nothing was changed. Choose a new or empty directory.");
@@ -50,6 +39,22 @@ public final class NewDirectory {
       throw new BackupException(
           BackupException.Reason.FAILED, "[" + path + "] can't be read: " + e + ".", e);
     }
+  }
+
+  private NewDirectory(Path path, List<Path> missing) {
+    this.path = path;
+    this.missing = missing;
+  }
+
+  /** For a directory whose content the caller has checked. Changes nothing yet. */
+  public static NewDirectory unchecked(Path directory) {
+    return new NewDirectory(directory.toAbsolutePath().normalize(), missingOf(directory));
+  }
+
+  private static List<Path> missingOf(Path directory) {
+    var path = directory.toAbsolutePath().normalize();
+    return Stream.iterate(path, each -> each != null && Files.notExists(each), Path::getParent)
+        .toList();
   }
 
   Path path() {
@@ -67,7 +72,7 @@ public final class NewDirectory {
    *
    * @param failure gets an error of the deletion as a suppressed exception
    */
-  void undo(Collection<Path> written, Throwable failure) {
+  public void undo(Collection<Path> written, Throwable failure) {
     try {
       for (var entry : written) {
         DataDirectory.deleteTree(entry);

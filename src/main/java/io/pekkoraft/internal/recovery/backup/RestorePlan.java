@@ -93,7 +93,8 @@ public final class RestorePlan {
     return peers;
   }
 
-  static void require(boolean condition, String problem) {
+  /** Rejects a restore that has not changed anything yet, unless a condition holds. */
+  public static void require(boolean condition, String problem) {
     if (!condition) {
       throw new BackupException(BackupException.Reason.REFUSED, problem + " Nothing was changed.");
     }

@@ -51,7 +51,7 @@ public final class SavedMachines {
   }
 
   /** The groups of a single backup. */
-  static SavedMachines of(BackupDirectory backup) {
+  public static SavedMachines of(BackupDirectory backup) {
     var saved = new SavedMachines();
     saved.offerUnchecked(backup);
     return saved;

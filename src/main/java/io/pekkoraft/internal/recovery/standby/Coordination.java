@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.RecordJson;
-import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
+import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import java.io.IOException;
@@ -44,6 +44,7 @@ public record Coordination(ObjectStore store) {
    * @param options those of the command, which must be equal on all nodes
    * @param source identifies the archived cluster
    * @param end empty for a standby, which follows the archive
+   * @param route how to reach the end; empty without an end, and in a plan of version 0.3.0
    */
   record Plan(
       String id,
@@ -51,12 +52,13 @@ public record Coordination(ObjectStore store) {
       long source,
       int nodes,
       NewCluster.Shape shape,
-      Optional<ArchivedState> end) {
+      Optional<ArchivedState> end,
+      Optional<RestoreSource.Route> route) {
 
     /**
      * @throws IllegalStateException if the archive is that of another cluster
      */
-    void requireSource(ArchiveTail tail, Coordination place) {
+    void requireSource(RestoreSource tail, Coordination place) {
       if (tail.clusterId() != source) {
         throw place.inUse("follows the archive of another cluster");
       }

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
 import io.pekkoraft.internal.recovery.archive.ArchivedStops;
 import io.pekkoraft.internal.recovery.archive.FinalSegment;
+import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import java.time.Duration;
 import java.time.Instant;
@@ -387,13 +388,13 @@ public final class Promotion {
   }
 
   /** Ends a restore that does not follow the archive, if all its nodes have the data. */
-  void decideIfComplete() {
+  void decideIfComplete(RestoreSource source) {
     var reports = coordination.reports(plan);
     if (reports.stream().filter(it -> it.data().equals(plan.end())).count() == plan.nodes()) {
       var state = plan.end().orElseThrow();
       state.snapshots().requireClock(now(), state.cut().time());
-      tail.refresh();
-      archivedOffset = tail.end().offset();
+      source.refresh();
+      archivedOffset = source.end().offset();
       coordination.decide(decisionFor(new Choice(state, reports, true), List.of()));
     }
   }

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.recovery.archive.ArchiveCut;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
+import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.RestorePlan;
 import io.pekkoraft.internal.store.replica.StoreException;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -34,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  * One node of a standby. It agrees with the other nodes on which groups it gets, keeps them at the
  * end of the archive, and after the {@link Promotion} turns them into a data directory.
  *
- * <p>It also serves a restore in which each node writes its own directory. That is a standby whose
- * cut is fixed from the start, and which promotes itself when all nodes have reached it.
+ * <p>It also performs every restore, of an archive or of a single backup. A restore is a standby
+ * whose cut is fixed from the start, and which promotes itself when all nodes have reached it.
+ * Either each node runs one for its own directory, or a {@link LocalRestore} runs all of them.
  *
  * <p>A step that loads a base backup takes long, so this job runs on the thread of its command. A
  * standby reports the failures of the archive, and tries again. A step throws if the options or the
@@ -47,7 +50,7 @@ public final class Standby implements Job {
   private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
 
   private final Archive archive;
-  private final ArchiveTail tail;
+  private final RestoreSource tail;
   private final Coordination coordination;
   private final Options options;
   private final Environment environment;
@@ -79,6 +82,7 @@ public final class Standby implements Job {
   private String snapshotsVersion = "";
   private Optional<String> problem = Optional.empty();
   private Duration retryPause = Duration.ZERO;
+  private CompletableFuture<Void> rehearsal = CompletableFuture.completedFuture(null);
 
   /** Describes corrupt files of this node. The reports have it until their data is loaded again. */
   private Optional<String> damage = Optional.empty();
@@ -97,6 +101,8 @@ public final class Standby implements Job {
    * @param nodes how many nodes the cluster gets
    * @param target the shape of that cluster; its directories and zones do not count
    * @param end empty to follow the archive until the promotion
+   * @param run identifies the {@link LocalRestore} that has made the plan; empty if the nodes run
+   *     separate commands
    */
   public record Options(
       Path directory,
@@ -105,7 +111,29 @@ public final class Standby implements Job {
       int nodes,
       RestoreTarget target,
       Optional<RestorePoint> end,
-      Duration eraseWithin) {
+      Duration eraseWithin,
+      Optional<String> run) {
+
+    /** The options of a node that runs its own command. */
+    public Options(
+        Path directory,
+        String node,
+        String zone,
+        int nodes,
+        RestoreTarget target,
+        Optional<RestorePoint> end,
+        Duration eraseWithin) {
+      this(directory, node, zone, nodes, target, end, eraseWithin, Optional.empty());
+    }
+
+    /**
+     * Names the node of one of a command's directories. The names sort like the directories,
+     * because the peers of plain groups are assigned in the order of the names.
+     */
+    public static String nodeName(String prefix, int index, int count) {
+      var number = String.valueOf(index + 1);
+      return prefix + "-" + "0".repeat(String.valueOf(count).length() - number.length()) + number;
+    }
 
     /** The options that all nodes must share, as they are typed. */
     private String shared() {
@@ -131,9 +159,10 @@ public final class Standby implements Job {
 
   /**
    * @param founders opens the journal in a directory
-   * @param compactions runs the erasures
+   * @param compactions runs the erasures, and other work beside the steps
    * @param out gets the lines for the operator
-   * @param progress of the load of a base backup. It may throw, to cancel the step
+   * @param progress of a restore, or of a standby's load of a base backup. It may throw, to cancel
+   *     the step
    */
   public record Environment(
       StoreFiles files,
@@ -160,8 +189,17 @@ public final class Standby implements Job {
    */
   public Standby(
       Archive archive, Coordination coordination, Options options, Environment environment) {
-    this.archive = archive;
-    this.tail = new ArchiveTail(archive);
+    this(new ArchiveTail(archive), coordination, options, environment);
+  }
+
+  /** Like the other constructor, for any source. Only an archive can be followed. */
+  public Standby(
+      RestoreSource source, Coordination coordination, Options options, Environment environment) {
+    if (options.end().isEmpty() && !(source instanceof ArchiveTail)) {
+      throw new IllegalArgumentException("A single backup can't be followed.");
+    }
+    this.archive = new Archive(source.store());
+    this.tail = source;
     this.coordination = coordination;
     this.options = options;
     this.environment = environment;
@@ -170,14 +208,31 @@ public final class Standby implements Job {
     this.sincePoll = new Stopwatch(environment.clock());
     this.sinceFailure = new Stopwatch(environment.clock());
     this.directory =
-        new StandbyDirectory(options.directory(), archive.store(), environment.founders());
+        new StandbyDirectory(
+            options.directory(), archive.store(), options.run(), environment.founders());
   }
 
-  /** Shortens the later promotion; see {@link StandbyDirectory#rehearse}. */
+  /** Shortens the last steps, by work in the background; see {@link StandbyDirectory#rehearse}. */
   public void rehearse() {
     if (!directory.isFinished() && !directory.isPrepared()) {
-      directory.rehearse(now());
+      var now = now();
+      rehearsal =
+          CompletableFuture.runAsync(() -> directory.rehearse(now), environment.compactions());
     }
+  }
+
+  /** Ignores a failure, because the real steps report the same problem. */
+  private void awaitRehearsal() {
+    rehearsal.exceptionally(failure -> null).join();
+  }
+
+  /** Whether only renames are left, which need no source, and which the next steps make. */
+  boolean isPrepared() {
+    return directory.isFinished() || directory.isPrepared();
+  }
+
+  private ArchiveTail followed() {
+    return (ArchiveTail) tail;
   }
 
   @Override
@@ -197,6 +252,9 @@ public final class Standby implements Job {
         throw e;
       }
       replay.discardAll();
+      if (options.run().isPresent()) {
+        throw e;
+      }
       var next = failed(onDamage(e.getMessage()));
       report();
       return next;
@@ -259,7 +317,7 @@ public final class Standby implements Job {
 
   private Next join() {
     plan = coordination.plan().orElseGet(this::propose);
-    if (!plan.options().equals(options.shared())) {
+    if (options.run().isEmpty() && !plan.options().equals(options.shared())) {
       throw coordination.inUse(
           "has the options `" + plan.options() + "`, and not `" + options.shared() + "`");
     }
@@ -283,18 +341,32 @@ public final class Standby implements Job {
         new StandbyErasure(options.eraseWithin(), environment.clock(), environment.compactions());
     replay =
         new StandbyReplay(
-            environment.files(), directory.staged(), tail, groups, erasure, environment.clock());
+            environment.files(),
+            directory.staged(),
+            tail,
+            plan.route(),
+            groups,
+            erasure,
+            environment.clock());
     phase = decision.isPresent() ? Phase.FINISHING : Phase.FOLLOWING;
     return Next.NOW;
   }
 
   private Coordination.Plan propose() {
     tail.refresh();
-    var shape = RestorePlan.shapeOf(tail.newestBase(), options.target(), options.nodes());
-    var end = options.end().map(tail::at);
+    var end = options.end().map(tail::select);
+    var base = end.map(RestoreSource.Selection::base).orElseGet(() -> followed().newestBase());
+    var shape = RestorePlan.shapeOf(base, options.target(), options.nodes());
     var id = UUID.randomUUID().toString();
     return coordination.propose(
-        new Coordination.Plan(id, options.shared(), tail.clusterId(), options.nodes(), shape, end));
+        new Coordination.Plan(
+            id,
+            options.shared(),
+            tail.clusterId(),
+            options.nodes(),
+            shape,
+            end.map(RestoreSource.Selection::state),
+            end.map(RestoreSource.Selection::route)));
   }
 
   /** Whatever this directory has, the peers of its node may have voted elsewhere. */
@@ -304,10 +376,12 @@ public final class Standby implements Job {
     } catch (BackupException e) {
       // The archive of the former cluster need not exist any more.
     }
-    if (!decided.cluster().shape().isCluster()) {
+    if (!decided.cluster().shape().isCluster() || options.run().isPresent()) {
       throw coordination.inUse("was promoted in another directory");
     }
+    directory.requirePreparedOnlyFor(decided.cluster());
     closeReplay();
+    awaitRehearsal();
     if (!directory.isPrepared()) {
       directory.prepareWithoutData(decided.cluster());
     }
@@ -348,7 +422,7 @@ public final class Standby implements Job {
     succeeded();
     if (isFinal) {
       report();
-      new Promotion(archive, coordination, environment.clock(), () -> {}).decideIfComplete();
+      new Promotion(archive, coordination, environment.clock(), () -> {}).decideIfComplete(tail);
     }
     return idle();
   }
@@ -379,12 +453,12 @@ public final class Standby implements Job {
    */
   private void keepSnapshots(ArchiveCut cut) {
     var minute = cut.time().truncatedTo(ChronoUnit.MINUTES);
-    if (minute.equals(snapshotsMinute)) {
+    if (minute.equals(snapshotsMinute) || !copiesSnapshots()) {
       return;
     }
-    var version = plan.end().isPresent() ? "fixed" : tail.snapshotsVersion();
+    var version = plan.end().isPresent() ? "fixed" : followed().snapshotsVersion();
     if (!version.equals(snapshotsVersion)) {
-      directory.keep(plan.end().orElseGet(tail::newest).snapshots());
+      directory.keep(plan.end().orElseGet(() -> followed().newest()).snapshots());
     }
     snapshotsMinute = minute;
     snapshotsVersion = version;
@@ -400,12 +474,18 @@ public final class Standby implements Job {
     }
   }
 
+  /** A local restore reads the snapshots from its source, before it publishes any directory. */
+  private boolean copiesSnapshots() {
+    return options.run().isEmpty();
+  }
+
   // Finishing.
 
   private Next finish(Coordination.Decision decided) {
     if (!decided.cluster().has(directory.id())) {
       return joinWithoutData(decided);
     }
+    directory.requirePreparedOnlyFor(decided.cluster());
     if (!directory.isPrepared()) {
       var cut = decided.state().cut();
       if (waitsForRetry()) {
@@ -418,17 +498,21 @@ public final class Standby implements Job {
         succeeded();
         return busy();
       }
-      verifySnapshots();
-      directory.keep(decided.state().snapshots());
+      if (copiesSnapshots()) {
+        verifySnapshots();
+        directory.keep(decided.state().snapshots());
+      }
       replay.discardNext();
       verifyTables();
       if (!coordination.mayFound(directory.id(), directory.token())) {
         return joinWithoutData(decided);
       }
       directory.prepare(decided, replay.consistent().orElseThrow());
+      return busy();
     }
     replay.consistent().ifPresent(data -> directory.adopt(decided.cluster(), data));
     closeReplay();
+    awaitRehearsal();
     directory.publish();
     succeeded();
     damage = Optional.empty();
@@ -469,6 +553,8 @@ public final class Standby implements Job {
 
   private void report() {
     var data = Optional.ofNullable(replay).flatMap(StandbyReplay::consistent);
+    var snapshots =
+        copiesSnapshots() ? directory.snapshots() : plan.end().map(ArchivedState::snapshots);
     var now = now();
     reporter.report(
         new StandbyReport(
@@ -476,8 +562,7 @@ public final class Standby implements Job {
             directory.id(),
             state(),
             groups == null ? new TreeSet<>() : groups.own(),
-            data.flatMap(
-                it -> directory.snapshots().map(saved -> new ArchivedState(it.cut(), saved))),
+            data.flatMap(it -> snapshots.map(saved -> new ArchivedState(it.cut(), saved))),
             0,
             isFrozen,
             problem.map(this::withDamage).or(() -> damage),
@@ -518,10 +603,18 @@ public final class Standby implements Job {
     }
   }
 
+  /** Closes this node, and deletes all that it has not published. */
+  void discard() {
+    closeReplay();
+    awaitRehearsal();
+    directory.discard();
+  }
+
   /** Without a {@link #flush} before, this is like a crash. */
   @Override
   public void close() {
     closeReplay();
+    awaitRehearsal();
     directory.close();
   }
 }

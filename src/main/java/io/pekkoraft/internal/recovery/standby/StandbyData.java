@@ -7,6 +7,7 @@ import io.pekkoraft.internal.core.common.values.BackupProgressValue;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.archive.ArchiveCut;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
+import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.GroupRewrite;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import io.pekkoraft.internal.recovery.backup.StagedGroups;
@@ -76,8 +77,10 @@ final class StandbyData implements AutoCloseable {
     var directories = new TreeMap<Integer, List<Path>>();
     note.groups().own().forEach(group -> directories.put(group, List.of(path)));
     this.staged = new StagedGroups(files, directories);
-    this.rewrite =
-        new GroupRewrite(staged, files, cut.groups(), groups().count(), path.resolve(SCRATCH));
+    // The backup of a cluster without the journal has no groups, and nothing to rewrite.
+    var count = Math.max(1, groups().count());
+    var formerCount = cut.groups() == 0 ? count : cut.groups();
+    this.rewrite = new GroupRewrite(staged, files, formerCount, count, path.resolve(SCRATCH));
   }
 
   /** Opens what an earlier run has left; empty if that is nothing that can be used. */
@@ -98,7 +101,15 @@ final class StandbyData implements AutoCloseable {
     files.createDirectory(path);
     var note = new Note(groups, base.folder(), 0, base.cut(), base.cut());
     var data = new StandbyData(files, path, note);
-    data.save(0, base.cut(), base.cut());
+    try {
+      if (base.cut().groups() == 0) { // A cluster without the journal may get an empty one.
+        groups.own().forEach(data.staged::create);
+      }
+      data.save(0, base.cut(), base.cut());
+    } catch (RuntimeException e) {
+      data.close();
+      throw e;
+    }
     return data;
   }
 
@@ -110,6 +121,11 @@ final class StandbyData implements AutoCloseable {
 
   Groups groups() {
     return note.groups();
+  }
+
+  /** The folder of the base backup. */
+  String base() {
+    return note.base();
   }
 
   /** How far the segments are applied. */
@@ -132,11 +148,11 @@ final class StandbyData implements AutoCloseable {
   }
 
   /** Loads the next group of the base backup that this node needs. */
-  void fillNext(ArchiveTail tail, Consumer<BackupProgress> progress) {
+  void fillNext(RestoreSource source, Consumer<BackupProgress> progress) {
     var needed = IntStream.range(0, cut.groups()).filter(rewrite::needs).boxed().toList();
     var group = needed.stream().filter(it -> it >= note.filled()).findFirst();
     if (group.isPresent()) {
-      var base = tail.open(note.base());
+      var base = source.open(note.base());
       var total = Math.max(1.0, needed.stream().mapToLong(base::bytesOfGroup).sum());
       var before = needed.subList(0, needed.indexOf(group.get()));
       var done = new AtomicLong(before.stream().mapToLong(base::bytesOfGroup).sum());
@@ -177,9 +193,9 @@ final class StandbyData implements AutoCloseable {
         .toList();
   }
 
-  /** See {@link StagedGroups#offsetBound}. */
+  /** See {@link GroupRewrite#offsetBound}. */
   long offsetBound(Instant time) {
-    return staged.offsetBound(EpochMicros.of(time));
+    return rewrite.offsetBound(EpochMicros.of(time));
   }
 
   /** Durably gives the groups their last writes, which are equal on all nodes. Repeatable. */

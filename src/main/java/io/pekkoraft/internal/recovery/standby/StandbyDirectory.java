@@ -19,7 +19,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  *   unfinished-restore/current, next  see {@link StandbyReplay}
  *   unfinished-restore/snapshots-ID/  copies of the snapshots of plain groups and machine groups
  *   unfinished-restore/result/        the future content of the data directory
- *   restored-from                     the archive; written last
+ *   unfinished-restore/rehearsal/     see {@link #rehearse}
+ *   unfinished-restore/coordination/  only in the first directory of a {@link LocalRestore}
+ *   restored-from                     the archive, or the run of a local restore; written last
  * </pre>
  *
  * <p>Each method can be repeated after a crash. They block, and throw an {@link
@@ -48,7 +49,22 @@ final class StandbyDirectory implements AutoCloseable {
   private static final String SOURCE = "source";
   private static final String SNAPSHOTS = "snapshots-";
   private static final String RESULT = "result";
+  private static final String REHEARSAL = "rehearsal";
+  private static final String COORDINATION = "coordination";
   private static final String RESTORED_FROM = "restored-from";
+
+  private static final String HAS_DATA = "has data. Choose a new or empty directory.";
+  private static final String IN_USE = "is in use by another restore.";
+  private static final String RESTORED =
+      "has data, because a restore into it is complete. Start its node, or choose a new or empty"
+          + " directory.";
+  private static final String OTHER_RESTORE =
+      "has another unfinished restore, or a standby. Repeat that command with the same"
+          + " directories, or empty all its directories, also the finished ones.";
+  private static final String NOT_RESUMABLE =
+      "has an unfinished restore that this release can't resume. Version 0.3.0 has begun it, or"
+          + " its deletion was interrupted. Empty all directories of that restore, and repeat"
+          + " this command.";
 
   private final Path path;
   private final Path staged;
@@ -58,72 +74,163 @@ final class StandbyDirectory implements AutoCloseable {
   private final NodeFile<Note> noteFile;
   private final boolean isFinished;
   private @Nullable DirectoryLock lock;
-  private Note note = new Note(randomId(), Optional.empty(), "", Optional.empty(), false);
+  private Note note;
 
   /**
    * @param id of the data directory. An emptied directory draws another one
    * @param snapshotsIn the subdirectory that has the snapshots
    * @param token see {@link Coordination#mayFound}
    * @param isPrepared whether the result only lacks renames
+   * @param run see {@link Standby.Options#run}
+   * @param cluster the id of the cluster for which the result is prepared; empty in version 0.3.0
    */
   private record Note(
       String id,
       Optional<SavedSnapshots> snapshots,
       String snapshotsIn,
       Optional<String> token,
-      boolean isPrepared) {}
+      boolean isPrepared,
+      Optional<String> run,
+      Optional<String> cluster) {
+    static Note first(Optional<String> run) {
+      return new Note(
+          randomId(), Optional.empty(), "", Optional.empty(), false, run, Optional.empty());
+    }
+
+    Note withSnapshots(SavedSnapshots saved, String folder) {
+      return new Note(id, Optional.of(saved), folder, token, false, run, Optional.empty());
+    }
+
+    Note withToken() {
+      var drawn = Optional.of(randomId());
+      return new Note(id, snapshots, snapshotsIn, drawn, false, run, Optional.empty());
+    }
+
+    Note preparedFor(NewCluster founded) {
+      return new Note(id, snapshots, snapshotsIn, token, true, run, Optional.of(founded.id()));
+    }
+  }
+
+  /** How far one restore or standby has got with a directory. */
+  enum State {
+    EMPTY,
+    UNFINISHED,
+    FINISHED
+  }
 
   private interface DiskWork {
     void run() throws IOException;
   }
 
   /**
+   * Locks the directory, unless it is finished.
+   *
+   * @param run see {@link Standby.Options#run}
    * @throws BackupException if the directory has other data, or another process uses it
    */
-  StandbyDirectory(Path directory, ObjectStore archive, Function<Path, FounderStorage> founders) {
+  StandbyDirectory(
+      Path directory,
+      ObjectStore archive,
+      Optional<String> run,
+      Function<Path, FounderStorage> founders) {
     this.path = directory.toAbsolutePath().normalize();
     this.staged = path.resolve(DataDirectory.UNFINISHED_RESTORE);
     this.result = staged.resolve(RESULT);
     this.archive = archive;
     this.founders = founders;
-    this.noteFile = NodeFile.in(staged.toString(), NOTE, Note.class);
+    this.noteFile = noteIn(path);
+    this.note = Note.first(run);
+    this.isFinished = inspect(path, archive, run) == State.FINISHED;
     try {
-      this.isFinished = mark().read().equals(Optional.of(archive.absoluteLocation()));
       if (isFinished) {
-        deleteStaged();
+        deleteStaged(path);
       } else {
-        open();
+        DataDirectory.create(staged);
+        lock = DirectoryLock.take(staged).orElseThrow(() -> refusal(path, IN_USE));
+        // Another process may have used the directory before this one got the lock.
+        inspect(path, archive, run);
+        save(noteFile.read().orElse(note));
       }
     } catch (IOException e) {
       close();
       throw failure(e);
+    } catch (BackupException e) {
+      close();
+      throw e;
     }
   }
 
-  private ChecksummedFile mark() {
+  private static NodeFile<Note> noteIn(Path path) {
+    return NodeFile.in(path.resolve(DataDirectory.UNFINISHED_RESTORE).toString(), NOTE, Note.class);
+  }
+
+  private static ChecksummedFile markIn(Path path) {
     return new ChecksummedFile(path.resolve(RESTORED_FROM));
   }
 
-  private void open() throws IOException {
-    if (noteFile.read().isEmpty()) {
-      requireEmpty();
+  /** The place for the coordination of a {@link LocalRestore}. {@link #publish} deletes it. */
+  static Path coordinationIn(Path path) {
+    return path.resolve(DataDirectory.UNFINISHED_RESTORE).resolve(COORDINATION);
+  }
+
+  /**
+   * The unfinished run of a {@link LocalRestore} that has this as its first directory.
+   *
+   * @throws BackupException if a restore has finished the directory
+   */
+  static Optional<String> runIn(Path path) {
+    try {
+      if (!Files.isDirectory(path)) {
+        return Optional.empty();
+      } else if (markIn(path).read().isPresent()) {
+        deleteStaged(path); // A crash may have interrupted this last step of the restore.
+        throw refusal(path, RESTORED);
+      }
+      return noteIn(path).read().flatMap(Note::run);
+    } catch (IOException e) {
+      throw unreadable(path, e);
     }
-    DataDirectory.create(staged);
-    lock = DirectoryLock.take(staged).orElseThrow(() -> refusal("is in use by another restore."));
-    save(noteFile.read().orElse(note));
+  }
+
+  /**
+   * Checks that a restore or a standby may use a directory. Changes nothing.
+   *
+   * @throws BackupException if the directory has other data
+   */
+  static State inspect(Path path, ObjectStore archive, Optional<String> run) {
+    try {
+      if (Files.exists(path) && !Files.isDirectory(path)) {
+        throw refusal(path, HAS_DATA);
+      } else if (markIn(path).read().equals(Optional.of(originOf(archive, run)))) {
+        return State.FINISHED;
+      }
+      var found = noteIn(path).read();
+      if (found.isEmpty()) {
+        requireEmpty(path, archive);
+        return State.EMPTY;
+      } else if (!found.get().run().equals(run)) {
+        throw refusal(path, OTHER_RESTORE);
+      }
+      return State.UNFINISHED;
+    } catch (IOException e) {
+      throw unreadable(path, e);
+    }
+  }
+
+  private static String originOf(ObjectStore archive, Optional<String> run) {
+    return run.orElseGet(archive::absoluteLocation);
   }
 
   /** A crash may have come just before the first note. */
-  private void requireEmpty() throws IOException {
+  private static void requireEmpty(Path path, ObjectStore archive) throws IOException {
     if (archive instanceof DirectoryStore store && store.overlaps(path.toString())) {
-      throw refusal("and the archive must be separate directories.");
+      throw refusal(path, "and the archive must be separate directories.");
     }
-    var entries = new ArrayList<>(entriesOf(path));
-    entries.remove(staged);
-    entries.addAll(entriesOf(staged));
-    entries.removeIf(it -> it.startsWith(staged) && isOwnFile(it.getFileName().toString()));
-    if (!entries.isEmpty()) {
-      throw refusal("has data. Choose a new or empty directory.");
+    var staged = path.resolve(DataDirectory.UNFINISHED_RESTORE);
+    if (!entriesOf(staged).stream().allMatch(it -> isOwnFile(it.getFileName().toString()))) {
+      throw refusal(path, NOT_RESUMABLE);
+    } else if (!entriesOf(path).stream().allMatch(staged::equals)) {
+      throw refusal(path, HAS_DATA);
     }
   }
 
@@ -195,7 +302,7 @@ final class StandbyDirectory implements AutoCloseable {
             var name = SNAPSHOTS + randomId();
             DataDirectory.create(staged.resolve(name));
             snapshots.copy(archive, new DirectoryStore(staged.resolve(name)));
-            save(new Note(note.id(), Optional.of(snapshots), name, note.token(), false));
+            save(note.withSnapshots(snapshots, name));
             deleteOtherSnapshots();
           }
         });
@@ -213,7 +320,17 @@ final class StandbyDirectory implements AutoCloseable {
           .ifPresent(it -> it.open(new DirectoryStore(staged.resolve(note.snapshotsIn()))));
       return Optional.empty();
     } catch (BackupException e) {
-      onDisk(() -> save(new Note(note.id(), Optional.empty(), "", note.token(), false)));
+      onDisk(
+          () ->
+              save(
+                  new Note(
+                      note.id(),
+                      Optional.empty(),
+                      "",
+                      note.token(),
+                      false,
+                      note.run(),
+                      Optional.empty())));
       return Optional.of("A snapshot of a group in [" + staged + "] is corrupt or missing.");
     }
   }
@@ -231,17 +348,21 @@ final class StandbyDirectory implements AutoCloseable {
 
   /**
    * Writes the peers of a small cluster, and deletes them. The first time, that takes seconds to
-   * load the classes of Pekko, which a promotion is then spared.
+   * load the classes of Pekko, which {@link #prepare} is then spared. It may run on another thread
+   * than the other methods, but must end before {@link #publish} and {@link #discard}.
    */
   void rehearse(Instant now) {
+    var id = randomId();
+    var rehearsal = staged.resolve(REHEARSAL);
     var format = FormatVersions.SUPPORTED.newest();
-    var self = List.of(new NewCluster.Directory(id(), "", ""));
+    var self = List.of(new NewCluster.Directory(id, "", ""));
     var shape = new NewCluster.Shape(1, 1, /* isCluster= */ true, Map.of());
     var cluster = NewCluster.draw(shape, format, now, self, self, SavedSnapshots.NONE);
     onDisk(
         () -> {
-          writePeers(cluster, id(), Map.of());
-          DataDirectory.deleteTree(result);
+          DataDirectory.deleteTree(rehearsal);
+          RestoredPeers.write(cluster, id, rehearsal, Map.of(), founders);
+          DataDirectory.deleteTree(rehearsal);
         });
   }
 
@@ -253,8 +374,7 @@ final class StandbyDirectory implements AutoCloseable {
 
   String token() {
     if (note.token().isEmpty()) {
-      var token = Optional.of(randomId());
-      onDisk(() -> save(new Note(note.id(), note.snapshots(), note.snapshotsIn(), token, false)));
+      onDisk(() -> save(note.withToken()));
     }
     return note.token().orElseThrow();
   }
@@ -263,14 +383,30 @@ final class StandbyDirectory implements AutoCloseable {
     return note.isPrepared();
   }
 
+  /**
+   * Keeps a directory out of a cluster other than the one whose ids it has already got.
+   *
+   * @throws IllegalStateException if the directory is prepared for another cluster
+   */
+  void requirePreparedOnlyFor(NewCluster cluster) {
+    if (note.cluster().filter(id -> !id.equals(cluster.id())).isPresent()) {
+      throw new IllegalStateException(
+          "["
+              + path
+              + "] was prepared for the cluster of an earlier promotion or restore. Empty the"
+              + " directory, and repeat the command.");
+    }
+  }
+
   /** Does all that is needed before the renames. The data must be at the cut of the decision. */
   void prepare(Coordination.Decision decision, StandbyData data) {
     data.finish(decision.highestOffset(), decision.cluster().time());
-    var copies = new DirectoryStore(staged.resolve(note.snapshotsIn()));
+    var copies =
+        note.run().isPresent() ? archive : new DirectoryStore(staged.resolve(note.snapshotsIn()));
     onDisk(
         () -> {
           writePeers(decision.cluster(), id(), decision.state().snapshots().open(copies));
-          save(new Note(note.id(), note.snapshots(), note.snapshotsIn(), note.token(), true));
+          save(note.preparedFor(decision.cluster()));
         });
   }
 
@@ -283,11 +419,11 @@ final class StandbyDirectory implements AutoCloseable {
    * table, so that its node can only join, and never founds an empty store beside it.
    */
   void prepareWithoutData(NewCluster cluster) {
-    var otherId = randomId();
+    var other = Note.first(note.run());
     onDisk(
         () -> {
-          writePeers(cluster, otherId, Map.of());
-          save(new Note(otherId, Optional.empty(), "", Optional.empty(), true));
+          writePeers(cluster, other.id(), Map.of());
+          save(other.preparedFor(cluster));
         });
   }
 
@@ -299,13 +435,26 @@ final class StandbyDirectory implements AutoCloseable {
             Files.move(entry, path.resolve(entry.getFileName()));
           }
           DataDirectory.sync(path);
-          mark().write(archive.absoluteLocation());
+          markIn(path).write(originOf(archive, note.run()));
           close();
-          deleteStaged();
+          deleteStaged(path);
         });
   }
 
-  private void deleteStaged() throws IOException {
+  /** Deletes all that is not published. The databases must be closed. */
+  void discard() {
+    onDisk(
+        () -> {
+          // The note goes first, so that no later run resumes from a part of the files.
+          Files.deleteIfExists(noteFile.file().path());
+          DataDirectory.sync(staged);
+          close();
+          deleteStaged(path);
+        });
+  }
+
+  private static void deleteStaged(Path path) throws IOException {
+    var staged = path.resolve(DataDirectory.UNFINISHED_RESTORE);
     if (Files.exists(staged)) {
       DataDirectory.deleteTree(staged);
       DataDirectory.sync(path);
@@ -325,7 +474,14 @@ final class StandbyDirectory implements AutoCloseable {
         "[" + path + "] can't be used: " + cause + ". Check its permissions and the disk.", cause);
   }
 
-  private BackupException refusal(String problem) {
+  private static BackupException unreadable(Path path, IOException cause) {
+    return new BackupException(
+        BackupException.Reason.FAILED,
+        "[" + path + "] can't be read: " + cause + ". Check its permissions and the disk.",
+        cause);
+  }
+
+  private static BackupException refusal(Path path, String problem) {
     return new BackupException(
         BackupException.Reason.REFUSED, "[" + path + "] " + problem + " Nothing was changed.");
   }

@@ -5,6 +5,7 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.recovery.archive.ArchiveCut;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
+import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.store.replica.NewStore;
 import io.pekkoraft.internal.store.rocksdb.StoreFiles;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -37,7 +39,11 @@ final class StandbyReplay implements AutoCloseable {
 
   private final StoreFiles files;
   private final Path directory;
-  private final ArchiveTail tail;
+  private final RestoreSource tail;
+
+  /** The way to the end of a restore; empty for a standby that follows the archive. */
+  private final Optional<RestoreSource.Route> route;
+
   private final StandbyData.Groups groups;
   private final StandbyErasure erasure;
   private final Stopwatch sinceFlush;
@@ -52,13 +58,15 @@ final class StandbyReplay implements AutoCloseable {
   StandbyReplay(
       StoreFiles files,
       Path directory,
-      ArchiveTail tail,
+      RestoreSource tail,
+      Optional<RestoreSource.Route> route,
       StandbyData.Groups groups,
       StandbyErasure erasure,
       SystemClock clock) {
     this.files = files;
     this.directory = directory;
     this.tail = tail;
+    this.route = route;
     this.groups = groups;
     this.erasure = erasure;
     this.clock = clock;
@@ -106,22 +114,24 @@ final class StandbyReplay implements AutoCloseable {
     } else if (next.isPresent() && data.get().cut().endsLike(goal)) {
       switchToNext();
     } else {
-      applyNext(data.get(), goal);
+      applyNext(data.get(), goal, progress);
     }
   }
 
   private void fill(StandbyData data, Consumer<BackupProgress> progress) {
     try {
-      data.fillNext(tail, progress);
+      data.fillNext(
+          tail,
+          part -> progress.accept(route.map(it -> it.withinBase(part.fraction())).orElse(part)));
     } catch (BackupException e) {
       if (e.reason() == BackupException.Reason.DAMAGED) { // Or it has expired.
         discardNext();
       }
-      throw e;
+      throw route.isPresent() ? tail.explain(e, data.base()) : e;
     }
   }
 
-  private void applyNext(StandbyData data, ArchiveCut goal) {
+  private void applyNext(StandbyData data, ArchiveCut goal, Consumer<BackupProgress> progress) {
     Optional<ArchiveTail.Step> step;
     try {
       step = tail.next(data.cut(), goal);
@@ -136,6 +146,8 @@ final class StandbyReplay implements AutoCloseable {
     }
     if (step.isPresent()) {
       data.apply(step.get(), goal);
+      var archivedBytes = step.get().archivedBytes();
+      route.ifPresent(it -> progress.accept(it.afterSegment(archivedBytes)));
     } else {
       discardIfOverdue(data);
       var problem = "does not continue the data of " + data.cut().time();
@@ -154,8 +166,13 @@ final class StandbyReplay implements AutoCloseable {
 
   private void beginAgain(ArchiveCut goal, long firstSegment, Supplier<BackupException> otherwise) {
     triedBases.values().removeIf(since -> since.hasPassed(BASE_PAUSE));
+    Predicate<String> isUntried = folder -> !triedBases.containsKey(folder);
+    // The base backup of the route comes first. A later one may have the same offset, but be the
+    // damaged one that the operator avoids by choosing this time.
     var base =
-        tail.baseFor(goal, firstSegment, folder -> !triedBases.containsKey(folder))
+        route
+            .flatMap(it -> tail.baseFor(goal, firstSegment, isUntried.and(it.base()::equals)))
+            .or(() -> tail.baseFor(goal, firstSegment, isUntried))
             .orElseThrow(otherwise);
     triedBases.put(base.folder(), new Stopwatch(clock));
     discardNext();

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.store.schema.OffsetGaps.Gap;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -110,6 +111,17 @@ final class Opening {
     changes.addAll(fenced.toStep()).addAll(WriterHandover.raiseCeiling(highest(it -> it.ceiling)));
     WriterHandover.putLastOffset(changes, end);
     return changes.build();
+  }
+
+  /** The highest offset that any of the old groups can have assigned by a time. */
+  long offsetBound(long nowMicros) {
+    var bound = 0L;
+    for (var source : sources.values()) {
+      var lastMark = source.marks.stream().max(Comparator.comparingLong(TimeMark::last));
+      bound = Math.max(bound, Math.max(source.lastOffset, source.ceiling));
+      bound = Math.max(bound, lastMark.map(mark -> mark.boundAt(nowMicros)).orElse(0L));
+    }
+    return bound;
   }
 
   private long highest(ToLongFunction<Source> number) {

@@ -89,6 +89,14 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     return Opening.read(handle).merge(this, group);
   }
 
+  /**
+   * The highest offset that the old groups of a new group can have assigned by a time. Unlike the
+   * new group's own keys, this is known before {@link #finish}.
+   */
+  public static long offsetBound(ReadHandle handle, long nowMicros) {
+    return Opening.read(handle).offsetBound(nowMicros);
+  }
+
   private static int sliceOf(byte[] key, byte[] value) {
     return isIndexEntry(key) ? Slices.sliceOf(new RecordInput(value).text()) : Keys.sliceOf(key);
   }

@@ -128,8 +128,8 @@ class ArchiveInDirectoryTest {
   }
 
   @Test
-  @DisplayName("a restore that was killed while it gave the replicas their ids begins again")
-  void killedAtIds() throws Exception {
+  @DisplayName("a restore that was interrupted after its last segment resumes")
+  void interruptedAtEnd() throws Exception {
     var first = systems.start("data", archiving() + ONE_GROUP);
     await(Notebook.write(first, ID, "a"));
     awaitArchived(first);
@@ -137,10 +137,9 @@ class ArchiveInDirectoryTest {
     awaitArchived(first);
     PersistenceSystems.stop(first);
     var target = RestoreTarget.of(List.of(directory.resolve("new")));
-    var state = directory.resolve("new/unfinished-restore/state");
     Consumer<BackupProgress> endWhenFilled =
         progress -> {
-          if (Files.exists(state.resolve("events-0"))) {
+          if (progress.fraction() == 1) {
             throw new CancellationException();
           }
         };
@@ -148,12 +147,9 @@ class ArchiveInDirectoryTest {
             () ->
                 Backups.restoreArchive(archive.toString(), Optional.empty(), target, endWhenFilled))
         .hasMessageContaining("Repeat it to resume");
-    var adopted = Files.createDirectory(state.resolve("events-0.former"));
-    Files.move(state.resolve("events-0"), adopted.resolve("1"));
 
     Backups.restoreArchive(archive.toString(), Optional.empty(), target, progress -> {});
 
-    assertThat(directory.resolve("new/state/events-0.former")).doesNotExist();
     assertThat(await(Notebook.write(systems.start("new", ONE_GROUP), ID, "c"))).isEqualTo("abc");
   }
 

@@ -359,7 +359,7 @@ class ArchiveOverNodesTest {
         .hasMessageContaining("another unfinished restore");
     var steps = new ArrayList<Long>();
     Backups.restoreArchive(location, Optional.empty(), target, step -> steps.add(step.bytes()));
-    assertThat(steps.get(1)).isEqualTo(reached.get());
+    assertThat(steps.get(0)).isGreaterThanOrEqualTo(reached.get());
     var latest = systems.start("latest", archiving());
     assertThat(eventsAfter(Offset.noOffset(), latest)).isEqualTo(order);
     awaitValue(

@@ -47,7 +47,7 @@ abstract class StandbyFixture extends ArchiveFixture {
   Archive archive = cluster.archive;
   private int entities;
 
-  private final SystemClock clock =
+  final SystemClock clock =
       new SystemClock() {
         @Override
         public long nanoTime() {

@@ -199,6 +199,25 @@ class BackupAndRestoreTest {
   }
 
   @Test
+  @DisplayName("with --nodes, a node restores its own directory, and writes nothing to the backup")
+  void ownDirectory() throws Exception {
+    var data = shared.resolve("own");
+    var files = filesOfBackup();
+    assertThat(restore(backup, data, "--nodes", 1, "--node", "n1").exits(2).err())
+        .contains("needs --coordination");
+    assertThat(restore(backup, data, "--follow").exits(2).err()).contains("needs an archive");
+
+    restore(backup, data, "--nodes", 1, "--node", "n1", "--coordination", directory).exits(0);
+
+    var system = systems.start("own", SETTINGS);
+    var sum = RaftGroup.spawn(system, "sum", PEERS, SumMachine::new);
+    assertThat(await(Notebook.write(system, "Note|1", "d"))).isEqualTo("a.bd");
+    assertThat(await(sum.read(new SumMachine.Get()))).isEqualTo(42);
+    assertThat(filesOfBackup()).isEqualTo(files);
+    PersistenceSystems.stop(system);
+  }
+
+  @Test
   @DisplayName("plain groups can get other peers")
   void otherPeers() throws Exception {
     restore(backup, shared.resolve("other"), "--replicas", 1, "--peers", "x").exits(0);
@@ -246,16 +265,17 @@ class BackupAndRestoreTest {
     assertThat(notesAfter(second, kept)).extracting(EventEnvelope::event).containsExactly("E");
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
   @DisplayName(
       "each restored group continues above the offsets of all groups, whatever the clocks say")
-  void ceilings() {
-    restore(backup, directory).exits(0);
+  void ceilings(int count) {
+    restore(backup, directory, "--groups", count).exits(0);
 
     var groups = StoreDamage.readAll(directory, WriterHandover::read);
     var highest = groups.stream().mapToLong(WriterHandover::lastOffset).max().orElseThrow();
     assertThat(groups)
-        .hasSize(3)
+        .hasSize(count)
         .allMatch(
             group -> group.ceiling() >= highest && group.ceiling() == groups.get(0).ceiling());
   }

@@ -1,0 +1,251 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.cluster.placement.node.PlacementFiles;
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.group.OfflineNode;
+import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.standby.LocalRestore;
+import io.pekkoraft.internal.recovery.standby.Standby;
+import io.pekkoraft.testkit.SimulatedFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** Restores into several directories in one process, which is killed between its steps. */
+class LocalRestoreTest extends StandbyFixture {
+  private final SimulatedFiles files = new SimulatedFiles();
+  private Supplier<RestoreSource> source = () -> new ArchiveTail(archive);
+  private RestorePoint point = RestorePoint.newest();
+  private Consumer<BackupProgress> progress = step -> {};
+
+  private Node node(String name) {
+    var node = new Node(name, "", 1);
+    node.files = files;
+    return node;
+  }
+
+  private LocalRestore restore(String... names) {
+    var target = shape.apply(RestoreTarget.of(Stream.of(names).map(directory::resolve).toList()));
+    var environment =
+        new Standby.Environment(
+            files, OfflineNode::new, clock, Runnable::run, line -> {}, progress);
+    return new LocalRestore(source, point, target, environment);
+  }
+
+  /** Returns whether the restore has ended before it was killed. */
+  private boolean killWhen(BooleanSupplier isDue, String... names) {
+    var restore = restore(names);
+    try {
+      while (!isDue.getAsBoolean()) {
+        if (restore.step().equals(Job.Next.END)) {
+          return true;
+        }
+      }
+      files.losePower();
+      return false;
+    } finally {
+      restore.close();
+    }
+  }
+
+  private void complete(String... names) {
+    killWhen(() -> false, names);
+  }
+
+  private boolean isPublished(String name) {
+    return Files.exists(directory.resolve(name).resolve("restored-from"));
+  }
+
+  private void assertOneCluster(String... names) {
+    var tables =
+        Stream.of(names)
+            .map(name -> PlacementFiles.in(directory.resolve(name + "/placement").toString()))
+            .peek(
+                it ->
+                    assertThat(it.saved().orElseThrow().table().dataDirNumberOf(it.id()))
+                        .isPresent())
+            .map(it -> it.saved().orElseThrow().table());
+    assertThat(tables.distinct()).hasSize(1);
+    for (var name : names) {
+      assertThat(directory.resolve(name).resolve("unfinished-restore")).doesNotExist();
+    }
+  }
+
+  private void useSingleBackup() {
+    var folder = catalog().chains().get(0).base().folder();
+    source = () -> new SingleBackup(new BackupDirectory(store, folder));
+  }
+
+  @Test
+  @DisplayName(
+      "a restore that is killed again and again founds one cluster, and only reads its source")
+  void killedRepeatedly() {
+    var content = writeSegment();
+    var objects = Set.copyOf(store.objects.keySet());
+
+    var limit = 0;
+    for (var hasEnded = false; !hasEnded; limit++) {
+      var left = new int[] {limit};
+      hasEnded = killWhen(() -> left[0]-- == 0, "a", "b");
+    }
+
+    assertOneCluster("a", "b");
+    assertThat(node("a").read(ModelCluster::content)).isEqualTo(content);
+    assertThat(node("b").read(ModelCluster::content)).isEqualTo(content);
+    assertThat(store.objects.keySet()).isEqualTo(objects);
+    assertThatThrownBy(() -> restore("a", "b")).hasMessageContaining("has data");
+  }
+
+  @Test
+  @DisplayName("a partly published restore can only be completed, and never mixes with another one")
+  void partlyPublished() throws IOException {
+    useSingleBackup();
+    killWhen(() -> isPublished("b"), "a", "b");
+    assertThat(isPublished("a")).isFalse();
+
+    assertThatThrownBy(() -> restore("c", "b")).hasMessageContaining("has data");
+    assertThatThrownBy(() -> restore("c", "a")).hasMessageContaining("another unfinished");
+    assertThatThrownBy(() -> restore("a", "c")).hasMessageContaining("another unfinished");
+    assertThatThrownBy(node("a")::start).hasMessageContaining("another unfinished");
+    Files.move(directory.resolve("b"), directory.resolve("moved"));
+    assertThatThrownBy(() -> restore("a", "b")).hasMessageContaining("another unfinished");
+    Files.move(directory.resolve("moved"), directory.resolve("b"));
+    assertThat(directory.resolve("c")).doesNotExist();
+
+    progress = LocalRestoreTest::cancel;
+    complete("a", "b");
+
+    assertOneCluster("a", "b");
+  }
+
+  private static void cancel(BackupProgress step) {
+    throw new CancellationException();
+  }
+
+  @Test
+  @DisplayName("a prepared directory does not enter the cluster of a later decision")
+  void preparedForAnotherCluster() throws IOException {
+    var node = start(1);
+    tryToPromote(/* isForced= */ true);
+    while (Files.notExists(node.path().resolve("unfinished-restore/result"))) {
+      node.step();
+    }
+    node.stop();
+    Files.delete(directory.resolve("coordination/standby/promotion"));
+    tryToPromote(/* isForced= */ true);
+
+    node.start();
+
+    assertThatThrownBy(node::work).hasMessageContaining("an earlier promotion or restore");
+  }
+
+  @Test
+  @DisplayName("an interrupted restore of all writes is not resumed after the archive has got more")
+  void archiveHasGrown() {
+    var content = writeSegment();
+    var offset = catalog().end().offset();
+    progress = LocalRestoreTest::cancel;
+    assertThatThrownBy(() -> complete("a")).hasMessageContaining("Repeat it to resume");
+    writeSegment();
+
+    assertThatThrownBy(() -> restore("a")).hasMessageContaining("--offset " + offset);
+    var steps = new ArrayList<BackupProgress>();
+    progress = steps::add;
+    point = RestorePoint.atOffset(offset);
+    complete("a");
+
+    assertThat(node("a").read(ModelCluster::content)).isEqualTo(content);
+    assertThat(steps).extracting(BackupProgress::fraction).isSorted().endsWith(1.0);
+  }
+
+  @Test
+  @DisplayName("damage in the archive is reported with the last good instant, and leaves no files")
+  void damage() {
+    writeSegment();
+    var lost = catalog().segmentId().object();
+    writeSegment();
+    writeSegment();
+    store.objects.put(lost, new byte[8]);
+
+    assertThatThrownBy(() -> complete("new/a", "new/b"))
+        .hasMessageContainingAll(lost, "last good instant");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  @DisplayName("each node can restore its own directory from a single backup")
+  void nodesOfSingleBackup() {
+    useSingleBackup();
+    var environment =
+        new Standby.Environment(
+            files, OfflineNode::new, clock, Runnable::run, line -> {}, progress);
+    var running = new ArrayList<Standby>();
+    for (var name : List.of("a", "b")) {
+      var path = directory.resolve(name);
+      var target = RestoreTarget.of(List.of(path));
+      var options = new Standby.Options(path, name, "", 2, target, Optional.of(point), eraseWithin);
+      running.add(new Standby(source.get(), coordination(), options, environment));
+    }
+
+    for (var round = 0; round < 100; round++) {
+      running.forEach(Standby::step);
+    }
+    running.forEach(Standby::close);
+
+    assertOneCluster("a", "b");
+    assertThat(node("a").read(ModelCluster::content))
+        .hasSameSizeAs(content())
+        .isEqualTo(node("b").read(ModelCluster::content));
+  }
+
+  @Test
+  @DisplayName("an unfinished restore of version 0.3.0 is rejected, and left as it is")
+  void formerRelease() throws IOException {
+    var note = directory.resolve("b/unfinished-restore/progress/note");
+    DataDirectory.create(note.getParent());
+    Files.writeString(note, "{}");
+
+    assertThatThrownBy(() -> restore("a", "b")).hasMessageContainingAll("0.3.0", "Empty all");
+    assertThat(note).exists();
+    assertThat(directory.resolve("a")).doesNotExist();
+  }
+
+  @Test
+  @DisplayName("a standby continues with the note and the plan that version 0.3.0 has written")
+  void standbyOfFormerRelease() throws IOException {
+    var node = start(1);
+    node.stop();
+    var note = new ChecksummedFile(node.path().resolve("unfinished-restore/standby"));
+    note.write(without(",\"run\":null,\"cluster\":null", note.read().orElseThrow()));
+    var plan = directory.resolve("coordination/standby/plan");
+    Files.writeString(plan, without(",\"route\":null", Files.readString(plan)));
+
+    node.start();
+    work();
+    promote(/* isForced= */ true);
+
+    node.assertHas(content());
+  }
+
+  private static String without(String part, String json) {
+    assertThat(json).contains(part);
+    return json.replace(part, "");
+  }
+}
