@@ -202,7 +202,21 @@ public final class DisasterChaos {
               .first()
               .plusMillis(
                   random.nextLong(1 + Duration.between(range.first(), range.last()).toMillis()));
-      var restore = begin(cluster, Optional.of(time));
+      var isLocal = random.nextBoolean();
+      var options = optionsFor(cluster, Optional.of(time));
+      if (chance(0.3)) {
+        try {
+          options =
+              SimulatedStandby.Options.ofBackup(cluster, options.groups(), isLocal).orElse(options);
+        } catch (BackupException e) {
+          return;
+        }
+      } else if (isLocal) {
+        options =
+            new SimulatedStandby.Options(
+                options.groups(), options.end(), false, Optional.empty(), true);
+      }
+      var restore = begin(cluster, options);
       step(() -> CompletableFuture.completedFuture(restore));
       startSuccessor(restore);
     }
@@ -254,6 +268,11 @@ public final class DisasterChaos {
   }
 
   private SimulatedStandby begin(DisasterCluster cluster, Optional<Instant> end) {
+    return begin(cluster, optionsFor(cluster, end));
+  }
+
+  /** Also deletes the oldest standby of the cluster, if that has too many. */
+  private SimulatedStandby.Options optionsFor(DisasterCluster cluster, Optional<Instant> end) {
     var others = operator.standbys.stream().filter(it -> it.source == cluster).toList();
     if (others.size() == MAX_STANDBYS) {
       operator.delete(others.get(0));
@@ -262,10 +281,11 @@ public final class DisasterChaos {
         operator.standbys.stream()
             .noneMatch(it -> it.source == cluster && it.options().meetsInArchive());
     var groups = random.nextBoolean() ? cluster.hosts.groups() : random.nextInt(1, 4);
-    var standby =
-        operator.begin(
-            cluster,
-            new SimulatedStandby.Options(groups, end, isArchiveFree && random.nextBoolean()));
+    return new SimulatedStandby.Options(groups, end, isArchiveFree && random.nextBoolean());
+  }
+
+  private SimulatedStandby begin(DisasterCluster cluster, SimulatedStandby.Options options) {
+    var standby = operator.begin(cluster, options);
     if (chance(faultRate)) {
       crashSoon(hosts.anyOf(standby.machines));
     }
@@ -273,7 +293,7 @@ public final class DisasterChaos {
   }
 
   private CompletableFuture<?> promote(SimulatedStandby standby, boolean isForced) {
-    if (!operator.standbys.contains(standby)) {
+    if (!operator.standbys.contains(standby) || standby.options().isLocal()) {
       return CompletableFuture.completedFuture(standby);
     }
     var command = standby.promote(isForced);

@@ -52,6 +52,18 @@ class DisasterSimulationTest {
   }
 
   @Test
+  @DisplayName("a restore into three directories founds one cluster, however often it crashes")
+  void crashingLocalRestore() {
+    DisasterStories.crashingLocalRestore(1);
+  }
+
+  @Test
+  @DisplayName("nodes that each restore a single backup found one cluster")
+  void singleBackupOnEachNode() {
+    DisasterStories.singleBackupOnEachNode(1);
+  }
+
+  @Test
   @Disabled("Most seeds find the two faults of the disabled stories.")
   @DisplayName("random commands and faults break no rule, and a seed always gives the same run")
   void chaos() {

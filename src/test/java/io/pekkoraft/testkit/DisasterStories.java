@@ -94,6 +94,43 @@ public final class DisasterStories {
         });
   }
 
+  /** One command restores a single backup into all directories, and loses power again and again. */
+  public static void crashingLocalRestore(long seed) {
+    DisasterOperator.run(
+        seed,
+        2,
+        operator -> {
+          var cluster = operator.current();
+          operator.hosts.runFor(Duration.ofSeconds(2));
+          var options = SimulatedStandby.Options.ofBackup(cluster, 2, /* isLocal= */ true);
+          cluster.destroy();
+          var restore = operator.begin(cluster, options.orElseThrow());
+          var machine = restore.machines.get(0);
+          for (var points = 10; !restore.isFinished() && points < 1000; points += 10) {
+            var command = machine.start();
+            command.crashAfter(points);
+            if (!operator.succeeds(command.result(), PATIENCE)) {
+              machine.losePower();
+            }
+          }
+          operator.finish(restore);
+        });
+  }
+
+  /** Each node restores its own directory from a single backup, with another number of groups. */
+  public static void singleBackupOnEachNode(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          var cluster = operator.current();
+          operator.hosts.runFor(Duration.ofSeconds(2));
+          var options = SimulatedStandby.Options.ofBackup(cluster, 2, /* isLocal= */ false);
+          cluster.destroy();
+          operator.finish(operator.begin(cluster, options.orElseThrow()));
+        });
+  }
+
   /** The cluster is lost, and its archive is restored to a time into three groups. */
   public static void restoreIntoOtherGroups(long seed) {
     DisasterOperator.run(

@@ -64,6 +64,25 @@ final class RestoredDirectory {
             () -> false);
   }
 
+  /** Another directory on the same disk, for a command that writes several. */
+  RestoredDirectory(Path path, RestoredDirectory neighbor) {
+    this.path = path;
+    this.serializers = neighbor.serializers;
+    this.files = neighbor.files;
+  }
+
+  /** A failed restore deletes only the real files, which would include the databases. */
+  void dropDatabasesIfDeleted() {
+    if (Files.notExists(path) && !files.list(path).isEmpty()) {
+      files.reliably(
+          () -> {
+            files.delete(path);
+            files.sync(path.getParent());
+            return path;
+          });
+    }
+  }
+
   Path path() {
     return path;
   }
@@ -157,6 +176,9 @@ final class RestoredDirectory {
               .allFiles()
               .forEach(
                   (file, content) -> {
+                    if (!file.startsWith(path)) {
+                      return;
+                    }
                     var relative = path.relativize(file);
                     for (var depth = 0; depth < relative.getNameCount() - 1; depth++) {
                       if (relative.getName(depth).toString().equals(StorageEngine.DIRECTORY)) {

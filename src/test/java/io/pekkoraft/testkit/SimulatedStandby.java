@@ -3,11 +3,17 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.group.FounderStorage;
 import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.MemoryStore;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
+import io.pekkoraft.internal.recovery.archive.RestoreSource;
+import io.pekkoraft.internal.recovery.archive.SingleBackup;
+import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.recovery.standby.Coordination;
+import io.pekkoraft.internal.recovery.standby.LocalRestore;
 import io.pekkoraft.internal.recovery.standby.Promotion;
 import io.pekkoraft.internal.recovery.standby.Standby;
 import io.pekkoraft.internal.recovery.standby.StandbyStatus;
@@ -17,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The three machines of a standby or of a restore, and the commands {@code backup restore} and
@@ -50,8 +57,37 @@ final class SimulatedStandby {
    * @param groups the number of event groups of the new cluster
    * @param end the time to restore; empty to follow the archive
    * @param meetsInArchive false to pass a new location as {@code --coordination}
+   * @param backup the folder of a base backup that is restored as a single backup, whose time is
+   *     {@code end}; empty to read the archive
+   * @param isLocal whether one command writes all directories
    */
-  record Options(int groups, Optional<Instant> end, boolean meetsInArchive) {}
+  record Options(
+      int groups,
+      Optional<Instant> end,
+      boolean meetsInArchive,
+      Optional<String> backup,
+      boolean isLocal) {
+    Options(int groups, Optional<Instant> end, boolean meetsInArchive) {
+      this(groups, end, meetsInArchive, Optional.empty(), false);
+    }
+
+    /** Restores the last base backup of a cluster as a single backup; empty if it has none. */
+    static Optional<Options> ofBackup(DisasterCluster cluster, int groups, boolean isLocal) {
+      var store = cluster.archive.store();
+      return cluster.archive.named(BackupDirectory.CHECKSUMS).stream()
+          .filter(file -> file.contains("/base-"))
+          .reduce((earlier, later) -> later)
+          .map(file -> file.substring(0, file.length() - BackupDirectory.CHECKSUMS.length()))
+          .map(
+              folder ->
+                  new Options(
+                      groups,
+                      Optional.of(new BackupDirectory(store, folder).info().time()),
+                      false,
+                      Optional.of(folder),
+                      isLocal));
+    }
+  }
 
   /**
    * @param root a real directory for the files that are not simulated
@@ -65,7 +101,7 @@ final class SimulatedStandby {
     this.oracle = source.oracle.watch(name);
     this.coordination = options.meetsInArchive() ? source.archive.store() : new MemoryStore();
     this.createdAt = hosts.wallTime();
-    for (var number = 1; number <= NODES; number++) {
+    for (var number = 1; number <= (options.isLocal() ? 1 : NODES); number++) {
       machines.add(new Machine(name + "-" + number));
     }
   }
@@ -74,6 +110,10 @@ final class SimulatedStandby {
   final class Machine {
     private final String node;
     private RestoredDirectory directory = newDirectory();
+
+    /** The directories of the other nodes, if one command writes all of them. */
+    private List<RestoredDirectory> others = othersBeside(directory);
+
     private Optional<SimulatedCommand<?>> command = Optional.empty();
 
     private Machine(String node) {
@@ -83,28 +123,74 @@ final class SimulatedStandby {
     /** Runs the command, unless it is running. */
     SimulatedCommand<?> start() {
       if (!isRunning()) {
-        var started = new SimulatedCommand<Boolean>(hosts, node, this::restore);
-        directory.useBy(started);
+        var started =
+            new SimulatedCommand<Boolean>(
+                hosts, node, options.isLocal() ? this::restoreAll : this::restore);
+        for (var each : all()) {
+          each.dropDatabasesIfDeleted();
+          each.useBy(started);
+        }
         command = Optional.of(started);
         started.result().thenRun(SimulatedStandby.this::onNodeFinished);
       }
       return command.orElseThrow();
     }
 
+    private List<RestoredDirectory> all() {
+      return Stream.concat(Stream.of(directory), others.stream()).toList();
+    }
+
+    private RestoreSource sourceFor(SimulatedCommand<?> own) {
+      var store = source.connect(own, source.archive.store(), INTERLEAVING_OF_NODES);
+      return options.backup().isPresent()
+          ? new SingleBackup(new BackupDirectory(store, options.backup().get()))
+          : new ArchiveTail(new Archive(store));
+    }
+
+    private Optional<RestorePoint> point() {
+      return options
+          .end()
+          .map(
+              time -> options.backup().isPresent() ? RestorePoint.newest() : RestorePoint.at(time));
+    }
+
+    private FounderStorage openJournal(Path path) {
+      var owner = all().stream().filter(it -> path.startsWith(it.path())).findFirst();
+      return owner.orElseThrow().openJournal(path);
+    }
+
+    private boolean restoreAll(SimulatedCommand<?> own) {
+      var paths = all().stream().map(RestoredDirectory::path).toList();
+      var restore =
+          new LocalRestore(
+              () -> sourceFor(own),
+              point().orElseThrow(),
+              RestoreTarget.of(paths).withGroups(options.groups()),
+              new Standby.Environment(
+                  directory.files(),
+                  this::openJournal,
+                  own.clock(),
+                  Runnable::run,
+                  own::print,
+                  progress -> {}));
+      try {
+        while (!restore.step().equals(Job.Next.END)) {
+          own.sleep(Duration.ofMillis(1));
+          own.crashPoint();
+        }
+        return true;
+      } finally {
+        restore.close();
+      }
+    }
+
     private boolean restore(SimulatedCommand<?> own) {
       var target = RestoreTarget.of(List.of(directory.path())).withGroups(options.groups());
       var standby =
           new Standby(
-              new Archive(source.connect(own, source.archive.store(), INTERLEAVING_OF_NODES)),
+              sourceFor(own),
               new Coordination(source.connect(own, coordination, INTERLEAVING_OF_NODES)),
-              new Standby.Options(
-                  directory.path(),
-                  node,
-                  "",
-                  NODES,
-                  target,
-                  options.end().map(RestorePoint::at),
-                  ERASE_WITHIN),
+              new Standby.Options(directory.path(), node, "", NODES, target, point(), ERASE_WITHIN),
               new Standby.Environment(
                   directory.files(),
                   directory::openJournal,
@@ -147,8 +233,16 @@ final class SimulatedStandby {
       hosts.record("FAULT " + node + " gets an empty directory");
       lostDisks++;
       directory = newDirectory();
+      others = othersBeside(directory);
       command = Optional.empty();
     }
+  }
+
+  private List<RestoredDirectory> othersBeside(RestoredDirectory first) {
+    return Stream.generate(
+            () -> new RestoredDirectory(root.resolve(name + "-" + ++directories), first))
+        .limit(options.isLocal() ? NODES - 1 : 0)
+        .toList();
   }
 
   private RestoredDirectory newDirectory() {
@@ -255,7 +349,7 @@ final class SimulatedStandby {
   }
 
   List<RestoredDirectory> directories() {
-    return machines.stream().map(it -> it.directory).toList();
+    return machines.stream().flatMap(it -> it.all().stream()).toList();
   }
 
   Options options() {
