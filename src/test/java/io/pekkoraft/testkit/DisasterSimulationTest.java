@@ -32,14 +32,12 @@ class DisasterSimulationTest {
   }
 
   @Test
-  @Disabled("A repeated promotion still returns the decision that was given up.")
   @DisplayName("a promotion that was given up is not reported as lossless again")
   void abandonedFailover() {
     DisasterStories.abandonedFailover(1);
   }
 
   @Test
-  @Disabled("A standby does not learn of a requested erasure yet.")
   @DisplayName("erased data is in no file of the promoted cluster")
   void erasureBeforeFailover() {
     DisasterStories.erasureBeforeFailover(1);

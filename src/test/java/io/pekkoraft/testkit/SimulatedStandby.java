@@ -330,7 +330,11 @@ final class SimulatedStandby {
   /** What {@code backup standby} shows; empty if that command fails. */
   Optional<StandbyStatus> status() {
     try {
-      return Optional.of(StandbyStatus.read(new Coordination(coordination), hosts.wallTime()));
+      return Optional.of(
+          StandbyStatus.read(
+              new Coordination(coordination),
+              new Archive(source.archive.store()),
+              hosts.wallTime()));
     } catch (BackupException e) {
       return Optional.empty();
     }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.node;
 
 import io.pekkoraft.internal.cluster.node.ClusterNode;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.ops.erasure.ClusterErasure;
 import io.pekkoraft.internal.ops.erasure.Erasure;
 import io.pekkoraft.internal.ops.erasure.OutvotedFiles;
@@ -57,7 +58,9 @@ public final class StoreMaintenance {
     var ownErasure = Erasure.get(system);
     withFiles.ifPresent(
         own -> ownErasure.start(own, client, store.scrub().orElseThrow(), store.checkpoints()));
-    this.erasure = new ClusterErasure(placement, withFiles.map(own -> ownErasure));
+    this.erasure =
+        new ClusterErasure(
+            placement, withFiles.map(own -> ownErasure), archive, SystemClock.of(system));
     this.outvotedFiles =
         new OutvotedFiles(
             placement,

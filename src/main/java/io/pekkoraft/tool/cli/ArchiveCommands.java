@@ -6,6 +6,7 @@ import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi.Closing;
+import io.pekkoraft.internal.recovery.archive.OrderlyStop;
 import io.pekkoraft.internal.recovery.archive.UndeleteRequest;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -189,6 +190,9 @@ final class ArchiveCommands {
 
     @Override
     public Integer call() {
+      if (forces) { // First, because a request that fails may still have had its effect.
+        ctl.warn(OrderlyStop.FORCED_OPEN_WARNING);
+      }
       var request = new ArchiveApi.OpenRequest(Optional.of(forces));
       var status =
           ctl.endpoints(TIMEOUT).post("/raft/archive/open", request, ArchiveStatus.class).value();

@@ -257,8 +257,9 @@ final class StandbyCommands {
     @Override
     public void run() {
       StandbyStatus status;
-      try (var store = coordination.open(archive)) {
-        status = StandbyStatus.read(new Coordination(store), Instant.now());
+      try (var store = coordination.open(archive);
+          var source = Archive.at(archive)) {
+        status = StandbyStatus.read(new Coordination(store), source, Instant.now());
       }
       var problems = status.problems(maxLag);
       if (isJson) {
@@ -283,7 +284,7 @@ final class StandbyCommands {
             node.lagSeconds().map(seconds -> seconds + " s"));
       }
       table.print(out());
-      if (status.isPromoted()) {
+      if (status.isPromoted() && status.abandonment().isEmpty()) {
         println("The standby was promoted.");
       } else if (problems.isEmpty()) {
         println("All nodes follow the archive.");

@@ -6,16 +6,22 @@ import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.NodeProgress;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.Progress;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.State;
+import io.pekkoraft.internal.recovery.archive.ArchiveNode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -29,7 +35,10 @@ import org.apache.pekko.Done;
  * Serves an operator's request to erase now, as from {@code pekko-raft ctl erase}. It passes the
  * request to the {@link Erasure} of each node that has a data directory, and collects their
  * progress. A node that is down or lost is reported as not erased, because its disk may still have
- * the data. This class keeps no state, so any node can be asked for the progress. Thread-safe.
+ * the data. Any node can be asked for the progress.
+ *
+ * <p>A standby has the deleted data in its files too, and learns only from the archive. So the
+ * erasure is complete only when it is also noted there. Thread-safe.
  */
 public final class ClusterErasure {
 
@@ -42,6 +51,12 @@ public final class ClusterErasure {
 
   private final Placement placement;
   private final Optional<Erasure> own;
+  private final Optional<ArchiveNode> archive;
+  private final SystemClock clock;
+
+  /** The notes for the archive whose result has not been reported yet, by the request's id. */
+  private final Map<String, CompletableFuture<Void>> notes = new ConcurrentHashMap<>();
+
   private final TypedService<Call, Progress> service;
 
   private record Call(String id, boolean begins, Optional<String> entity, boolean isForced) {
@@ -57,10 +72,17 @@ public final class ClusterErasure {
 
   /**
    * @param own empty if this node has no files
+   * @param archive empty if the archive is off
    */
-  public ClusterErasure(Placement placement, Optional<Erasure> own) {
+  public ClusterErasure(
+      Placement placement,
+      Optional<Erasure> own,
+      Optional<ArchiveNode> archive,
+      SystemClock clock) {
     this.placement = placement;
     this.own = own;
+    this.archive = archive;
+    this.clock = clock;
     this.service =
         new TypedService<>(
             placement.node(), "raft-erasure/3", Call.class, Progress.class, this::answer);
@@ -135,6 +157,39 @@ public final class ClusterErasure {
   }
 
   private CompletionStage<ErasureReport> askAll(Call call) {
+    return askNodes(call).thenCompose(report -> noteInArchive(call.id(), report));
+  }
+
+  /** Adds a line for the archive to the report, for as long as the note is not stored. */
+  private CompletionStage<ErasureReport> noteInArchive(String id, ErasureReport report) {
+    if (archive.isEmpty() || !report.erasing().isEmpty()) {
+      notes.remove(id);
+      return CompletableFuture.completedStage(report);
+    }
+    var note = notes.computeIfAbsent(id, it -> archive.get().noteErasure());
+    return clock
+        .orTimeout(note.copy(), TIMEOUT)
+        .handle(
+            (stored, failure) -> {
+              if (note.isDone()) {
+                notes.remove(id);
+              }
+              return failure == null ? report : waitingForArchive(report, failure);
+            });
+  }
+
+  private static ErasureReport waitingForArchive(ErasureReport report, Throwable failure) {
+    var detail =
+        "The erasure must be noted in the archive, so that a standby erases too. "
+            + (Causes.unwrapped(failure) instanceof TimeoutException
+                ? "The archive has not answered yet."
+                : Causes.reasonOf(failure));
+    var lines = new ArrayList<>(report.nodes());
+    lines.add(new NodeProgress("archive", new Progress(State.ERASING, detail)));
+    return new ErasureReport(lines);
+  }
+
+  private CompletionStage<ErasureReport> askNodes(Call call) {
     if (placement.operations().isEmpty()) {
       return service
           .call(Optional.empty(), call, TIMEOUT)

@@ -314,6 +314,13 @@ public final class ArchiveNode {
   }
 
   /**
+   * Tells the standbys, through the archive, that the nodes have just erased their deleted data.
+   */
+  public CompletableFuture<Void> noteErasure() {
+    return CompletableFuture.runAsync(OperatorNotes.ofErasures(archive)::add, threads);
+  }
+
+  /**
    * Archives all events and all commands of machine groups that were acknowledged before this call.
    * It fails if this node is not the archiver, or if an upload fails.
    */

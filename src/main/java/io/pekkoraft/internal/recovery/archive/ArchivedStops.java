@@ -3,6 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import java.util.stream.LongStream;
  *   stops/N            a {@link Stop} has begun
  *   stops/N.final      its {@link FinalSegment}
  *   stops/N.resumed    the cluster accepts writes again, which voids that segment
+ *   stops/N.overridden a setting has opened the cluster, even if a standby was promoted
  *   promoted           a standby has taken over; its ID is that of the standby and a random part
  *   stops/candidate    the ID of the last promotion that has tried to create the object promoted
  *   stops/ID.shared    a second command relies on that promotion, so the first must not revoke it
@@ -33,13 +35,14 @@ import java.util.stream.LongStream;
  * that {@code promoted} is missing, create it, and read the candidate again. At most one standby
  * finds its ID in both objects. It is possible that neither does.
  *
- * <p>The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException}.
+ * <p>The methods block, and throw a {@link BackupException}.
  */
 public record ArchivedStops(Archive archive) {
   private static final String FOLDER = "stops/";
   private static final String FINAL = ".final";
   private static final String RESUMED = ".resumed";
   private static final String REVOKED = ".revoked";
+  private static final String OVERRIDDEN = ".overridden";
   private static final String SHARED = ".shared";
   private static final String CANDIDATE = FOLDER + "candidate";
   private static final String PROMOTED = "promoted";
@@ -50,6 +53,28 @@ public record ArchivedStops(Archive archive) {
    * @param isOwn false if another standby has been promoted, or may have been
    */
   public record Claim(String promotion, boolean isOwn) {}
+
+  /**
+   * The facts on which a standby has based its decision to take over. They tell later whether that
+   * decision still holds.
+   *
+   * @param promotion the id of the promotion, also if it could not be written to the archive
+   * @param stop the number of the stop whose final segment the standby has taken
+   * @param segment the last segment that the standby has taken
+   * @param reopenings how often {@code ctl open --force} had run; empty if that could not be read
+   */
+  public record Takeover(
+      String promotion, Optional<Long> stop, long segment, Optional<Long> reopenings) {}
+
+  /** What the archive says about a {@link Takeover}. */
+  public enum Standing {
+    /** The promotion still shuts the former cluster out. */
+    HOLDS,
+    /** The former cluster was opened again, and may have acknowledged later writes. */
+    VOID,
+    /** The archive can't be read, or has no trace of the promotion. */
+    UNKNOWN
+  }
 
   // For a standby.
 
@@ -85,6 +110,47 @@ public record ArchivedStops(Archive archive) {
     createPromotion(newPromotionId(standby));
   }
 
+  /** Like the other method, for a promotion that has been decided without this step. */
+  public void promoteByForce(Takeover takeover) {
+    createPromotion(takeover.promotion());
+  }
+
+  /** How often {@code ctl open --force} has run. */
+  public long reopenings() {
+    return OperatorNotes.ofReopenings(archive).count();
+  }
+
+  /**
+   * Never throws. A takeover is void only if an object says so, because the operator deletes the
+   * former archive after a successful failover.
+   */
+  public Standing standingOf(Takeover takeover) {
+    try {
+      var isOverridden = takeover.stop().filter(it -> archive.has(FOLDER + it + OVERRIDDEN));
+      if (isRevoked(takeover.promotion()) || isOverridden.isPresent()) {
+        return Standing.VOID;
+      } else if (promotion().equals(Optional.of(takeover.promotion()))) {
+        return Standing.HOLDS; // No node opens then, even if a late `ctl open` has resumed.
+      }
+      var hasResumed = takeover.stop().filter(this::hasResumedSince).isPresent();
+      return hasResumed || isReopenedAfter(takeover) ? Standing.VOID : Standing.UNKNOWN;
+    } catch (BackupException unreadable) {
+      return Standing.UNKNOWN;
+    }
+  }
+
+  private boolean isReopenedAfter(Takeover takeover) {
+    return OperatorNotes.ofReopenings(archive)
+        .newest()
+        .filter(
+            note ->
+                takeover
+                    .reopenings()
+                    .map(before -> note.number() > before)
+                    .orElse(note.segment() >= takeover.segment()))
+        .isPresent();
+  }
+
   /** Returns empty if no standby has taken over, or if the promotion is being revoked. */
   public Optional<Claim> claimOf(String standby) {
     return promotion()
@@ -106,7 +172,7 @@ public record ArchivedStops(Archive archive) {
     return finalSegment().equals(Optional.of(end));
   }
 
-  private static String newPromotionId(String standby) {
+  public static String newPromotionId(String standby) {
     return standby + "." + UUID.randomUUID();
   }
 
@@ -195,6 +261,18 @@ public record ArchivedStops(Archive archive) {
   /** The id of the promotion; empty if no standby has taken over. */
   Optional<String> promotion() {
     return archive.store().get(PROMOTED).map(id -> new String(id, UTF_8));
+  }
+
+  /** Like {@link #resume}, for nodes that have opened without looking for a promotion. */
+  void override(long stop) {
+    mark(FOLDER + stop + OVERRIDDEN);
+    resume(stop);
+  }
+
+  /** Voids each takeover so far, also one that could not write its promotion to the archive. */
+  void abandonPromotions() {
+    OperatorNotes.ofReopenings(archive).add();
+    revokePromotion();
   }
 
   /** Leaves a trace, because a missing mount also lacks the object {@code promoted}. */

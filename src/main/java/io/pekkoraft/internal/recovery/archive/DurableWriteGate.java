@@ -248,7 +248,7 @@ public final class DurableWriteGate {
 
   private void follow(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     if (mark.overridden().filter(archived::has).isPresent()) {
-      archived.resume(mark.overridden().get().number());
+      archived.override(mark.overridden().get().number());
       mark = mark.withOverridden(Optional.empty());
       isUnsaved = true;
     }

@@ -44,6 +44,11 @@ import org.slf4j.LoggerFactory;
  * requests of these jobs. Thread-safe.
  */
 public final class OrderlyStop {
+  public static final String FORCED_OPEN_WARNING =
+      "This gives up any promotion of a standby, but can't stop the promoted cluster. If that"
+          + " cluster runs or is started, it keeps accepting writes, so two clusters accept writes."
+          + " Stop its nodes, and empty their directories. A later failover needs a new standby.";
+
   private static final Logger LOG = LoggerFactory.getLogger(OrderlyStop.class);
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
 
@@ -155,7 +160,8 @@ public final class OrderlyStop {
       stops.resume(newest);
     }
     if (isForced) {
-      stops.revokePromotion();
+      LOG.warn(FORCED_OPEN_WARNING);
+      stops.abandonPromotions();
     }
   }
 

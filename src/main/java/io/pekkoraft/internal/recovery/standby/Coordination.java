@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.RecordJson;
+import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.ArchivedStops;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
 import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
@@ -32,6 +34,11 @@ import java.util.stream.IntStream;
  * {@link BackupException}.
  */
 public record Coordination(ObjectStore store) {
+  /** The warning after a restore, and after a promotion that may have lost writes. */
+  public static final String REPEAT_ERASURES =
+      "Data that was erased may be back, or still be in the files. Repeat the erasures with"
+          + " `pekko-raft ctl erase` on the new cluster.";
+
   private static final String FOLDER = "standby/";
   private static final String PLAN = "plan";
   private static final String FROZEN = "frozen";
@@ -81,6 +88,9 @@ public record Coordination(ObjectStore store) {
    * @param isFormerShutOut whether the archive tells the former cluster to refuse writes
    * @param stop the number of the stop in which the former cluster was closed when it was shut out;
    *     empty if it may still have been accepting writes
+   * @param takeover empty for a restore, and for a promotion by version 0.3.0
+   * @param erasure the segment of the last {@code ctl erase}, if the nodes must remove its data
+   *     from their files before they finish
    */
   public record Decision(
       ArchivedState state,
@@ -88,7 +98,16 @@ public record Coordination(ObjectStore store) {
       long highestOffset,
       List<String> losses,
       boolean isFormerShutOut,
-      Optional<Long> stop) {
+      Optional<Long> stop,
+      Optional<ArchivedStops.Takeover> takeover,
+      Optional<Long> erasure) {
+
+    /** Asks the archive whether the former cluster has been opened since. Never throws. */
+    ArchivedStops.Standing standingIn(Archive archive) {
+      return takeover
+          .map(new ArchivedStops(archive)::standingOf)
+          .orElse(ArchivedStops.Standing.UNKNOWN);
+    }
 
     /** What the operator must know or do, apart from the losses, as sentences. */
     public List<String> warnings() {
@@ -103,6 +122,9 @@ public record Coordination(ObjectStore store) {
             "If the former cluster still runs, two clusters accept writes until it finds this"
                 + " promotion in the archive. That takes up to 30 s, and does not happen while it"
                 + " can't reach the archive. Stop its nodes.");
+      }
+      if (!losses.isEmpty()) {
+        warnings.add(REPEAT_ERASURES);
       }
       return warnings;
     }
@@ -140,6 +162,17 @@ public record Coordination(ObjectStore store) {
             + " its nodes, and delete the folder "
             + FOLDER
             + " there.");
+  }
+
+  /** Explains that the decision is void, and how to get a standby that can be promoted. */
+  String abandonment() {
+    return "The promotion of the standby in ["
+        + store
+        + "] was abandoned: the former cluster has been opened again, and the standby lacks its"
+        + " later writes. Do not start a node on the standby's directories. To fail over again,"
+        + " stop the standby's nodes, empty their directories, delete the folder "
+        + FOLDER
+        + " there, and start a new standby.";
   }
 
   /**

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
 import io.pekkoraft.internal.recovery.archive.ArchivedStops;
 import io.pekkoraft.internal.recovery.archive.FinalSegment;
+import io.pekkoraft.internal.recovery.archive.OperatorNotes;
 import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -29,6 +31,10 @@ import java.util.stream.IntStream;
  * <p>The cut is normally the end of the archive, which each node then reaches by itself. If the
  * archive is lost, the nodes can't, and may be a segment apart. Then it is the newest state of
  * which each group has a replica, and the other nodes join the new cluster without data.
+ *
+ * <p>A decision can't be changed, because nodes may have carried it out. It becomes void when the
+ * former cluster is opened again, which only the archive shows. So a repeated command asks the
+ * archive before it reports an earlier decision, and rejects a void one for good.
  *
  * <p>The command goes through the states of {@link State}, and {@link #transition} lists all
  * transitions. It keeps nothing on its own machine. If it is interrupted, the next command begins
@@ -45,6 +51,7 @@ public final class Promotion {
           + " shut out: if it runs, both clusters accept writes, and this one lacks the writes of"
           + " the other.";
 
+  private final Archive archive;
   private final ArchiveTail tail;
   private final ArchivedStops stops;
   private final Coordination coordination;
@@ -60,6 +67,9 @@ public final class Promotion {
 
   /** The highest offset that this command has seen in the archive. */
   private long archivedOffset;
+
+  /** See {@link ArchivedStops.Takeover#reopenings}. */
+  private Optional<Long> reopenings = Optional.empty();
 
   /** Empty unless the archive tells the former cluster to refuse writes. */
   private Optional<ArchivedStops.Claim> claim = Optional.empty();
@@ -87,7 +97,7 @@ public final class Promotion {
     CHOOSING,
     /** Writes the decision. The nodes then finish their directories without this command. */
     DECIDING,
-    /** Continues with the decision of another command. */
+    /** Checks that the decision of another command still holds, and completes its fence. */
     REPEATING,
     PROMOTED
   }
@@ -109,6 +119,7 @@ public final class Promotion {
    * @param pause waits a little, while the nodes are expected to report
    */
   public Promotion(Archive archive, Coordination coordination, SystemClock clock, Runnable pause) {
+    this.archive = archive;
     this.tail = new ArchiveTail(archive);
     this.stops = new ArchivedStops(archive);
     this.coordination = coordination;
@@ -164,6 +175,7 @@ public final class Promotion {
     if (nodes.size() < plan.nodes()) {
       throw refusal("Only " + nodes.size() + " of " + plan.nodes() + " nodes have ever started.");
     }
+    reopenings = ifReadable(stops::reopenings);
     offer = readArchive();
     var reports = recentReports();
     var best = choose(reports);
@@ -177,6 +189,14 @@ public final class Promotion {
     }
     var state = best.orElseThrow(this::noChoice).state();
     state.snapshots().requireClock(now(), state.cut().time());
+  }
+
+  private static <T> Optional<T> ifReadable(Supplier<T> read) {
+    try {
+      return Optional.of(read.get());
+    } catch (BackupException e) {
+      return Optional.empty();
+    }
   }
 
   private static boolean isOthers(Optional<ArchivedStops.Claim> claim) {
@@ -203,14 +223,21 @@ public final class Promotion {
 
   /** The former cluster reads only one object, so damage in all others does not matter here. */
   private void fenceByForce() {
+    fenceIfWritable(
+        () -> {
+          if (!tryToFenceAtFinalSegment() && stops.hasArchive()) {
+            stops.promoteByForce(plan.id());
+          }
+        });
+  }
+
+  private void fenceIfWritable(Runnable write) {
     try {
-      if (!tryToFenceAtFinalSegment() && stops.hasArchive()) {
-        stops.promoteByForce(plan.id());
-      }
-      claim = stops.claimOf(plan.id());
+      write.run();
     } catch (BackupException e) {
-      claim = Optional.empty(); // The decision warns that the former cluster is not shut out.
+      // The write may have arrived nevertheless. Otherwise the decision has a warning.
     }
+    claim = ifReadable(() -> stops.claimOf(plan.id())).flatMap(it -> it);
   }
 
   private boolean tryToFenceAtFinalSegment() {
@@ -236,13 +263,81 @@ public final class Promotion {
     } else if (claim.isEmpty() && offer.stop().isPresent()) {
       losses.add("The former cluster is closed, but can be opened again, and accept later writes.");
     }
-    var own = decisionFor(choice, losses);
+    var takeover =
+        new ArchivedStops.Takeover(
+            claim
+                .map(ArchivedStops.Claim::promotion)
+                .orElse(ArchivedStops.newPromotionId(plan.id())),
+            offer.stop().map(FinalSegment::stop),
+            choice.state().cut().segment(),
+            reopenings);
+    if (stops.standingOf(takeover) == ArchivedStops.Standing.VOID) {
+      coordination.thaw();
+      throw refusal(
+          "The former cluster has just been opened again. The standby goes on following.");
+    }
+    var erasure = losses.isEmpty() ? lastErasure() : Optional.<Long>empty();
+    var own = decisionFor(choice, losses, Optional.of(takeover), erasure);
     decision = coordination.decide(own);
     return decision.cluster().id().equals(own.cluster().id());
   }
 
+  /** If the note can't be read, the nodes remove all deleted data from their files. */
+  private Optional<Long> lastErasure() {
+    return ifReadable(
+            () -> OperatorNotes.ofErasures(archive).newest().map(OperatorNotes.Note::segmentAtMost))
+        .orElse(Optional.of(Long.MAX_VALUE));
+  }
+
   private void repeat() {
+    var standing = decision.standingIn(archive);
+    var isConfirmed = standing == ArchivedStops.Standing.HOLDS && decision.isFormerShutOut();
+    var earlier =
+        "An earlier command has promoted this standby as of " + decision.state().cut().time();
+    if (standing == ArchivedStops.Standing.VOID) {
+      throw new BackupException(BackupException.Reason.REFUSED, coordination.abandonment());
+    } else if (!isForced && !(isConfirmed && decision.losses().isEmpty())) {
+      throw new BackupException(
+          BackupException.Reason.REFUSED,
+          earlier
+              + (isConfirmed
+                  ? ", with --force."
+                  : ", but the archive does not confirm that the former cluster has been shut out"
+                      + " since.")
+              + " It lacks any later write of the former cluster. To accept that, add --force.");
+    }
     decision = coordination.decide(decision);
+    if (!isConfirmed) {
+      repeatUnconfirmed(earlier + ". The former cluster may have accepted writes since.");
+    }
+  }
+
+  /** The archive may have become writable since the earlier command. */
+  private void repeatUnconfirmed(String loss) {
+    readArchive(); // It throws if the archive is that of another cluster.
+    fenceIfWritable(
+        () -> {
+          if (stops.hasArchive()) {
+            decision
+                .takeover()
+                .ifPresentOrElse(stops::promoteByForce, () -> stops.promoteByForce(plan.id()));
+          }
+        });
+    var losses = new ArrayList<>(decision.losses());
+    losses.add(loss);
+    if (isOthers(claim) && !losses.contains(OTHER_STANDBY)) {
+      losses.add(OTHER_STANDBY);
+    }
+    decision =
+        new Coordination.Decision(
+            decision.state(),
+            decision.cluster(),
+            decision.highestOffset(),
+            losses,
+            claim.isPresent(),
+            Optional.empty(),
+            decision.takeover(),
+            decision.erasure());
   }
 
   /** Reads as much as the damage of the archive permits. */
@@ -395,11 +490,17 @@ public final class Promotion {
       state.snapshots().requireClock(now(), state.cut().time());
       source.refresh();
       archivedOffset = source.end().offset();
-      coordination.decide(decisionFor(new Choice(state, reports, true), List.of()));
+      coordination.decide(
+          decisionFor(
+              new Choice(state, reports, true), List.of(), Optional.empty(), Optional.empty()));
     }
   }
 
-  private Coordination.Decision decisionFor(Choice choice, List<String> losses) {
+  private Coordination.Decision decisionFor(
+      Choice choice,
+      List<String> losses,
+      Optional<ArchivedStops.Takeover> takeover,
+      Optional<Long> erasure) {
     var ids = new HashMap<String, String>();
     choice.founders().forEach(it -> ids.put(it.node().name(), it.directory()));
     var all =
@@ -422,7 +523,14 @@ public final class Promotion {
             .mapToLong(StandbyReport::offsetBound)
             .reduce(Math.max(archivedOffset, state.cut().offset()), Math::max);
     return new Coordination.Decision(
-        state, cluster, highest, losses, claim.isPresent(), fencedAt.map(FinalSegment::stop));
+        state,
+        cluster,
+        highest,
+        losses,
+        claim.isPresent(),
+        fencedAt.map(FinalSegment::stop),
+        takeover,
+        erasure);
   }
 
   private Instant now() {

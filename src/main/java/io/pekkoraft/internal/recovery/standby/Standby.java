@@ -11,6 +11,8 @@ import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveCut;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
+import io.pekkoraft.internal.recovery.archive.ArchivedStops;
+import io.pekkoraft.internal.recovery.archive.OperatorNotes;
 import io.pekkoraft.internal.recovery.archive.RestorePoint;
 import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.RestorePlan;
@@ -47,6 +49,7 @@ import org.jspecify.annotations.Nullable;
 public final class Standby implements Job {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration POLL_INTERVAL_WHILE_FROZEN = Duration.ofMillis(100);
+  private static final Duration ERASURE_POLL_INTERVAL = Duration.ofSeconds(10);
   private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
 
   private final Archive archive;
@@ -58,6 +61,7 @@ public final class Standby implements Job {
   private final Reporter reporter;
   private final StandbyScrub scrub;
   private final Stopwatch sincePoll;
+  private final Stopwatch sinceErasureLook;
   private final Stopwatch sinceFailure;
 
   private Phase phase = Phase.JOINING;
@@ -72,6 +76,11 @@ public final class Standby implements Job {
 
   private Optional<Coordination.Decision> decision = Optional.empty();
   private boolean isFrozen;
+
+  /** The segment at which {@code ctl erase} last ran, as of the last look at the archive. */
+  private Optional<Long> erasure = Optional.empty();
+
+  private boolean hasAnnouncedErasure;
 
   /** Whether the last step had nothing to do, so that the next one polls in any case. */
   private boolean isIdle = true;
@@ -205,6 +214,7 @@ public final class Standby implements Job {
     this.environment = environment;
     this.reporter = new Reporter(coordination, options.end().isEmpty(), environment);
     this.scrub = new StandbyScrub(environment.clock());
+    this.sinceErasureLook = new Stopwatch(environment.clock());
     this.sincePoll = new Stopwatch(environment.clock());
     this.sinceFailure = new Stopwatch(environment.clock());
     this.directory =
@@ -240,6 +250,7 @@ public final class Standby implements Job {
     if (phase == Phase.ENDED) {
       return Next.END;
     } else if (directory.isFinished()) {
+      directory.takeover().ifPresent(this::requireNotAbandoned);
       return end("[" + directory + "] is restored already. Nothing was changed.");
     }
     try {
@@ -326,6 +337,14 @@ public final class Standby implements Job {
     if (decision.filter(it -> !it.cluster().has(directory.id())).isPresent()) {
       return joinWithoutData(decision.get());
     }
+    decision.flatMap(Coordination.Decision::takeover).ifPresent(this::requireNotAbandoned);
+    if (decision.isEmpty() && plan.end().isEmpty() && directory.hasBegunToFinish()) {
+      throw new IllegalStateException(
+          "["
+              + directory
+              + "] was being finished for an earlier promotion, and can't follow the archive any"
+              + " more. Empty the directory, and repeat this command.");
+    }
     reporter.announce(coordination.announce(options.self(), plan));
     var nodes = coordination.nodes(plan);
     succeeded();
@@ -337,7 +356,7 @@ public final class Standby implements Job {
             .map(it -> it.cluster().eventGroupsIn(directory.id()))
             .orElseGet(() -> plan.shape().groupsOn(options.self().asDirectory(), nodes));
     groups = new StandbyData.Groups(plan.shape().groups(), own);
-    var erasure =
+    var eraser =
         new StandbyErasure(options.eraseWithin(), environment.clock(), environment.compactions());
     replay =
         new StandbyReplay(
@@ -346,7 +365,7 @@ public final class Standby implements Job {
             tail,
             plan.route(),
             groups,
-            erasure,
+            eraser,
             environment.clock());
     phase = decision.isPresent() ? Phase.FINISHING : Phase.FOLLOWING;
     return Next.NOW;
@@ -376,6 +395,7 @@ public final class Standby implements Job {
     } catch (BackupException e) {
       // The archive of the former cluster need not exist any more.
     }
+    decided.takeover().ifPresent(this::requireNotAbandoned);
     if (!decided.cluster().shape().isCluster() || options.run().isPresent()) {
       throw coordination.inUse("was promoted in another directory");
     }
@@ -385,6 +405,7 @@ public final class Standby implements Job {
     if (!directory.isPrepared()) {
       directory.prepareWithoutData(decided.cluster());
     }
+    decided.takeover().ifPresent(directory::saveTakeover);
     directory.publish();
     return end(
         "The new cluster was founded without ["
@@ -396,6 +417,7 @@ public final class Standby implements Job {
 
   private Next follow() {
     replay.maintain();
+    erasure.ifPresent(segment -> replay.erase(segment, /* isFinal= */ false));
     if (plan.end().isEmpty() && scrub.advance(replay.stores())) {
       verifySnapshots();
     }
@@ -432,6 +454,7 @@ public final class Standby implements Job {
     isFrozen = coordination.isFrozen();
     if (!isFrozen && mayReadArchive) {
       refresh();
+      lookForErasure();
       var found = plan.end().map(ArchivedState::cut).or(() -> Optional.of(tail.end()));
       // Only a look after the search proves that the promotion will find this segment too.
       isFrozen = !found.equals(goal) && coordination.isFrozen();
@@ -439,6 +462,13 @@ public final class Standby implements Job {
     }
     if (isFrozen || plan.end().isPresent()) {
       decision = coordination.decision();
+    }
+  }
+
+  private void lookForErasure() {
+    if (plan.end().isEmpty() && sinceErasureLook.hasPassed(ERASURE_POLL_INTERVAL)) {
+      sinceErasureLook.restart();
+      erasure = OperatorNotes.ofErasures(archive).newest().map(OperatorNotes.Note::segmentAtMost);
     }
   }
 
@@ -498,12 +528,16 @@ public final class Standby implements Job {
         succeeded();
         return busy();
       }
+      replay.discardNext();
+      if (!hasErasedFor(decided)) {
+        return idle();
+      }
       if (copiesSnapshots()) {
         verifySnapshots();
         directory.keep(decided.state().snapshots());
       }
-      replay.discardNext();
       verifyTables();
+      decided.takeover().ifPresent(this::requireNotAbandoned);
       if (!coordination.mayFound(directory.id(), directory.token())) {
         return joinWithoutData(decided);
       }
@@ -513,6 +547,7 @@ public final class Standby implements Job {
     replay.consistent().ifPresent(data -> directory.adopt(decided.cluster(), data));
     closeReplay();
     awaitRehearsal();
+    decided.takeover().ifPresent(directory::saveTakeover);
     directory.publish();
     succeeded();
     damage = Optional.empty();
@@ -521,6 +556,25 @@ public final class Standby implements Job {
             + " Start the node on ["
             + directory
             + "].");
+  }
+
+  /** An archive that can't be read stops no node, because a failover must survive its loss. */
+  private void requireNotAbandoned(ArchivedStops.Takeover takeover) {
+    if (new ArchivedStops(archive).standingOf(takeover) == ArchivedStops.Standing.VOID) {
+      throw new IllegalStateException(
+          "[" + directory + "] must not be used. " + coordination.abandonment());
+    }
+  }
+
+  private boolean hasErasedFor(Coordination.Decision decided) {
+    var isDone = decided.erasure().map(it -> replay.erase(it, /* isFinal= */ true)).orElse(true);
+    if (!isDone && !hasAnnouncedErasure) {
+      hasAnnouncedErasure = true;
+      environment
+          .out()
+          .accept("This node rewrites its files before it finishes, because data was erased.");
+    }
+    return isDone;
   }
 
   /** A restore that does not follow has verified its files just now, when it loaded them. */

@@ -65,8 +65,11 @@ final class StandbyData implements AutoCloseable {
    * @param filled how many groups of the base backup are loaded
    * @param cut the databases have all writes up to here
    * @param written they have no write beyond this
+   * @param erasedAt the files have no data that the cluster had erased before it archived this
+   *     segment. The base backup was taken after that segment, or the files were rewritten after it
    */
-  private record Note(Groups groups, String base, int filled, ArchiveCut cut, ArchiveCut written) {}
+  private record Note(
+      Groups groups, String base, int filled, ArchiveCut cut, ArchiveCut written, long erasedAt) {}
 
   private StandbyData(StoreFiles files, Path path, Note note) {
     this.files = files;
@@ -99,7 +102,7 @@ final class StandbyData implements AutoCloseable {
 
   static StandbyData begin(StoreFiles files, Path path, Groups groups, ArchiveTail.Base base) {
     files.createDirectory(path);
-    var note = new Note(groups, base.folder(), 0, base.cut(), base.cut());
+    var note = new Note(groups, base.folder(), 0, base.cut(), base.cut(), base.cut().segment());
     var data = new StandbyData(files, path, note);
     try {
       if (base.cut().groups() == 0) { // A cluster without the journal may get an empty one.
@@ -114,7 +117,14 @@ final class StandbyData implements AutoCloseable {
   }
 
   private void save(int filled, ArchiveCut stored, ArchiveCut bound) {
-    var next = new Note(note.groups(), note.base(), filled, stored, bound);
+    save(new Note(note.groups(), note.base(), filled, stored, bound, note.erasedAt()));
+  }
+
+  private void saveErasedAt(long segment) {
+    save(new Note(note.groups(), note.base(), note.filled(), note.cut(), note.written(), segment));
+  }
+
+  private void save(Note next) {
     files.writeChecked(path.resolve(NOTE), RecordJson.write(next));
     note = next;
   }
@@ -169,6 +179,9 @@ final class StandbyData implements AutoCloseable {
    * @param goal the note lets the writes go up to here, so that not each segment needs a new one
    */
   void apply(ArchiveTail.Step step, ArchiveCut goal) {
+    if (step.cut().segment() < note.erasedAt()) {
+      saveErasedAt(0); // The archive uses the numbers of its segments again.
+    }
     if (!note.written().includes(step.cut())) {
       save(note.filled(), note.cut(), written.with(step.cut()).with(goal));
     }
@@ -183,6 +196,20 @@ final class StandbyData implements AutoCloseable {
       staged.flush();
       save(note.filled(), cut, written);
     }
+  }
+
+  /** Whether the files lack the data of a {@code ctl erase} that ran at this segment. */
+  boolean hasErased(long segment) {
+    return segment < note.erasedAt();
+  }
+
+  /**
+   * Records that the files were rewritten after a segment was applied. It flushes first, because a
+   * restart would otherwise repeat earlier segments, and so write the erased data again.
+   */
+  void onRewritten(long segment) {
+    flush();
+    saveErasedAt(segment);
   }
 
   /** The databases; none while the base backup is being loaded. */

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DirectoryLock;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.group.FounderStorage;
+import io.pekkoraft.internal.recovery.archive.ArchivedStops;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import io.pekkoraft.internal.recovery.backup.NewDirectory;
 import io.pekkoraft.internal.recovery.backup.NodeFile;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  *   unfinished-restore/result/        the future content of the data directory
  *   unfinished-restore/rehearsal/     see {@link #rehearse}
  *   unfinished-restore/coordination/  only in the first directory of a {@link LocalRestore}
+ *   promoted-by                       tells a later run whether the promotion was abandoned
  *   restored-from                     the archive, or the run of a local restore; written last
  * </pre>
  *
@@ -251,7 +253,7 @@ final class StandbyDirectory implements AutoCloseable {
     return UUID.randomUUID().toString();
   }
 
-  /** Whether an earlier run has finished it. Then no other method may be called. */
+  /** Whether an earlier run has finished it. Then only {@link #takeover} may be called. */
   boolean isFinished() {
     return isFinished;
   }
@@ -425,6 +427,29 @@ final class StandbyDirectory implements AutoCloseable {
           writePeers(cluster, other.id(), Map.of());
           save(other.preparedFor(cluster));
         });
+  }
+
+  /** Whether a decision has begun to change the data, which then can't follow the archive. */
+  boolean hasBegunToFinish() {
+    return note.token().isPresent() || note.isPrepared();
+  }
+
+  private NodeFile<ArchivedStops.Takeover> takeoverFile() {
+    return NodeFile.in(path.toString(), "promoted-by", ArchivedStops.Takeover.class);
+  }
+
+  /** Call it before {@link #publish}. */
+  void saveTakeover(ArchivedStops.Takeover takeover) {
+    onDisk(() -> takeoverFile().write(takeover));
+  }
+
+  /** The promotion that has finished this directory; empty if it is unknown. */
+  Optional<ArchivedStops.Takeover> takeover() {
+    try {
+      return takeoverFile().read();
+    } catch (IOException e) {
+      return Optional.empty(); // This file must not keep a promoted node from starting.
+    }
   }
 
   /** Moves the result into the data directory. The databases must be closed. */

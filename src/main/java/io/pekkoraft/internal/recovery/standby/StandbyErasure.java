@@ -5,17 +5,20 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.store.replica.NewStore;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Removes deleted data from the files of a standby within the deadline, as a running node does for
- * its replicas. A database is rewritten when its erasure mark is half as old as the deadline. That
- * takes long, so it runs beside the replay, for one database at a time. Not thread-safe.
+ * its replicas. A database is rewritten when its erasure mark is half as old as the deadline, or at
+ * once after a {@link #request}. That takes long, so it runs beside the replay, for one database at
+ * a time. Not thread-safe.
  */
 final class StandbyErasure {
   /** A mark that is further in the future has an unknown age. */
@@ -31,6 +34,13 @@ final class StandbyErasure {
   private @Nullable NewStore rewritten;
   private CompletableFuture<Void> rewrite = CompletableFuture.completedFuture(null);
 
+  private Optional<Request> request = Optional.empty();
+
+  /**
+   * @param waiting those of the databases whose rewrite has not begun
+   */
+  private record Request(List<NewStore> stores, List<NewStore> waiting, Runnable onDone) {}
+
   StandbyErasure(Duration eraseWithin, SystemClock clock, Executor compactions) {
     this.eraseWithin = eraseWithin;
     this.clock = clock;
@@ -42,6 +52,24 @@ final class StandbyErasure {
     return Stopwatch.wallTime(clock).isAfter(deletedAt.plus(eraseWithin));
   }
 
+  /** Whether the files of a database may have deleted data. */
+  static boolean hasDeletions(NewStore store) {
+    return store.stored().erasureMark().isPresent();
+  }
+
+  /**
+   * Has all data that is deleted by now removed from some databases, whatever its age.
+   *
+   * @param onDone runs in {@link #advance}, unless one of the databases is closed before
+   */
+  void request(List<NewStore> stores, Runnable onDone) {
+    request = Optional.of(new Request(stores, new ArrayList<>(stores), onDone));
+  }
+
+  boolean hasRequest() {
+    return request.isPresent();
+  }
+
   /**
    * Begins the next rewrite that is due, and throws the failure of the last one.
    *
@@ -49,16 +77,36 @@ final class StandbyErasure {
    */
   void advance(List<NewStore> stores) {
     sinceRewrite.keySet().retainAll(stores);
-    if (!rewrite.isDone()) {
-      return;
-    } else if (rewritten != null && stores.contains(rewritten)) {
-      Stages.await(rewrite);
+    request = request.filter(it -> stores.containsAll(it.stores()));
+    while (rewrite.isDone()) {
+      if (rewritten != null && stores.contains(rewritten)) {
+        Stages.await(rewrite);
+      }
+      rewritten =
+          nextRequested().or(() -> stores.stream().filter(this::isDue).findFirst()).orElse(null);
+      if (rewritten != null) {
+        sinceRewrite.put(rewritten, new Stopwatch(clock));
+        rewrite = CompletableFuture.runAsync(rewritten::eraseDeleted, compactions);
+      }
+      if (request.isEmpty()) {
+        return;
+      }
     }
-    rewritten = stores.stream().filter(this::isDue).findFirst().orElse(null);
-    if (rewritten != null) {
-      sinceRewrite.put(rewritten, new Stopwatch(clock));
-      rewrite = CompletableFuture.runAsync(rewritten::eraseDeleted, compactions);
+  }
+
+  /** Completes the request if none of its databases is left. No rewrite may be running. */
+  private Optional<NewStore> nextRequested() {
+    if (request.isEmpty()) {
+      return Optional.empty();
     }
+    var open = request.get();
+    open.waiting().removeIf(store -> !hasDeletions(store));
+    if (!open.waiting().isEmpty()) {
+      return Optional.of(open.waiting().remove(0));
+    }
+    request = Optional.empty();
+    open.onDone().run();
+    return Optional.empty();
   }
 
   /**

@@ -203,6 +203,29 @@ final class StandbyReplay implements AutoCloseable {
     erasure.advance(stores());
   }
 
+  /**
+   * Advances the removal of the data that {@code ctl erase} has removed from the cluster. Only a
+   * rewrite that begins after the deletions are applied removes that data. The next data is left
+   * alone until it has become the current one, because it is never promoted before.
+   *
+   * @param segment the newest segment when that command ran
+   * @param isFinal whether the data has reached the cut of the new cluster
+   * @return whether the current data no longer has the erased data
+   */
+  boolean erase(long segment, boolean isFinal) {
+    var data = consistent().orElse(null);
+    if (data == null || data.hasErased(segment)) {
+      return data != null;
+    }
+    var applied = data.cut().segment();
+    if (!erasure.hasRequest() && (isFinal || applied > segment)) {
+      erasure.request(data.stores(), () -> data.onRewritten(applied));
+    }
+    erasure.advance(stores());
+    return data.hasErased(segment)
+        || isFinal && data.stores().stream().noneMatch(StandbyErasure::hasDeletions);
+  }
+
   /** All open databases, of the current and the next data. */
   List<NewStore> stores() {
     return all().flatMap(data -> data.stores().stream()).toList();

@@ -2,6 +2,8 @@ package io.pekkoraft.internal.recovery.standby;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.RecordJson;
+import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.ArchivedStops;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -12,11 +14,17 @@ import java.util.Optional;
  * The state of a standby, as {@code pekko-raft backup standby} prints it. The names of the
  * components are those of its JSON.
  *
+ * @param abandonment present if the former cluster was opened after the promotion. It says what to
+ *     do, because this standby can't be promoted again
  * @param isFrozen whether a promotion has begun. The nodes then apply no further segment
  * @param nodes those that have reported, in the order of their names
  */
 public record StandbyStatus(
-    boolean isPromoted, boolean isFrozen, int expectedNodes, List<Node> nodes) {
+    boolean isPromoted,
+    Optional<String> abandonment,
+    boolean isFrozen,
+    int expectedNodes,
+    List<Node> nodes) {
   private static final String SILENT = "silent";
 
   /**
@@ -53,12 +61,17 @@ public record StandbyStatus(
   }
 
   /**
+   * @param archive is read only after a promotion, and may be lost
    * @throws BackupException if the location has no standby, or can't be read
    */
-  public static StandbyStatus read(Coordination coordination, Instant now) {
+  public static StandbyStatus read(Coordination coordination, Archive archive, Instant now) {
     var plan = coordination.requirePlan();
+    var decision = coordination.decision();
     return new StandbyStatus(
-        coordination.decision().isPresent(),
+        decision.isPresent(),
+        decision
+            .filter(it -> it.standingIn(archive) == ArchivedStops.Standing.VOID)
+            .map(it -> coordination.abandonment()),
         coordination.isFrozen(),
         plan.nodes(),
         coordination.reports(plan).stream().map(it -> Node.of(it, now)).toList());
@@ -66,6 +79,9 @@ public record StandbyStatus(
 
   /** What a monitor should report, as sentences. */
   public List<String> problems(Optional<Duration> maxLag) {
+    if (abandonment.isPresent()) {
+      return List.of(abandonment.get());
+    }
     var problems = new ArrayList<String>();
     if (isFrozen && !isPromoted) {
       problems.add(

@@ -163,6 +163,7 @@ abstract class StandbyFixture extends ArchiveFixture {
       assertThat(hasEnded).as("%s", lines).isTrue();
       assertThat(replicas()).isEmpty();
       assertThat(path().toFile().list())
+          .filteredOn(name -> !name.equals("promoted-by"))
           .containsExactlyInAnyOrder("format", "placement", "restored-from");
       var placement = PlacementFiles.in(path().resolve("placement").toString());
       assertThat(placement.saved().orElseThrow().table().dataDirNumberOf(placement.id())).isEmpty();
@@ -240,6 +241,14 @@ abstract class StandbyFixture extends ArchiveFixture {
     return stopCluster(Optional.empty());
   }
 
+  /** Does in the archive what {@code ctl open --force} does. */
+  void openByForce() {
+    if (stops().newest() > 0) {
+      stops().resume(stops().newest());
+    }
+    stops().abandonPromotions();
+  }
+
   /** The nodes take steps only while it waits for them. */
   Coordination.Decision tryToPromote(boolean isForced) {
     Runnable pause =
@@ -268,7 +277,7 @@ abstract class StandbyFixture extends ArchiveFixture {
   }
 
   StandbyStatus standby() {
-    return StandbyStatus.read(coordination(), cluster.now());
+    return StandbyStatus.read(coordination(), archive, cluster.now());
   }
 
   List<String> states() {

@@ -332,6 +332,109 @@ class StandbyTest extends StandbyFixture {
     assertThat(states()).containsExactly("following");
   }
 
+  /** Deletes the secret, and notes an erasure in the archive, as {@code ctl erase} does. */
+  private void eraseSecret() {
+    cluster.run(new EventRequest.DeleteEvents(ID, 1));
+    cluster.catchUp();
+    OperatorNotes.ofErasures(archive).add();
+  }
+
+  private void failOver() {
+    stopCluster();
+    assertThat(promote(/* isForced= */ false).losses()).isEmpty();
+    nodes.forEach(node -> node.assertHas(content()));
+  }
+
+  @Test
+  @DisplayName("after `ctl erase`, a standby that follows removes the data at once")
+  void requestedErasure() {
+    var node = start(1);
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+    assertThat(node).matches(hasSecret);
+
+    eraseSecret();
+    workAfterMinute();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
+
+  @Test
+  @DisplayName("a planned failover directly after `ctl erase` does not bring the data back")
+  void erasureBeforeFailover() {
+    var node = start(1);
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+
+    eraseSecret();
+    failOver();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
+
+  @Test
+  @DisplayName("nor does a standby that loads an older base backup, also if the note is corrupt")
+  void erasureBeforeLoad() {
+    var hasSecret = writeSecret();
+    cluster.runFor(Duration.ofMinutes(65));
+    eraseSecret();
+    store.objects.get("erasures/1")[12] ^= 1;
+
+    var node = start(1);
+    assertThat(node).matches(hasSecret);
+    failOver();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
+
+  @Test
+  @DisplayName("nor does a standby that loses power after it has rewritten its files")
+  void erasureAndPowerCut() {
+    var node = start(1);
+    workAfterMinute();
+    var hasSecret = writeSecret();
+    eraseSecret();
+    writeSegment();
+    cluster.pass(Duration.ofSeconds(10));
+    work();
+    node.losePower();
+
+    node.start();
+    work();
+    node.stop();
+    node.start();
+    work();
+    failOver();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
+
+  @Test
+  @DisplayName("a promotion rewrites no file for deletions after the last `ctl erase`")
+  void fastPromotion() {
+    var node = start(1);
+    OperatorNotes.ofErasures(archive).add();
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+    cluster.run(new EventRequest.DeleteEvents(ID, 1));
+    workAfterMinute();
+
+    failOver();
+
+    assertThat(node).matches(hasSecret);
+  }
+
+  @Test
+  @DisplayName("a promotion that may lose writes says that erasures must be repeated")
+  void forcedPromotionAndErasures() {
+    start(1);
+
+    assertThat(promote(/* isForced= */ true).warnings()).anyMatch(it -> it.contains("ctl erase"));
+  }
+
   @Test
   @DisplayName("data before a gap, which misses later deletions, is discarded at the deadline")
   void erasureAfterGap() {
