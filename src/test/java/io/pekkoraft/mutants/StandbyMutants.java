@@ -11,6 +11,7 @@ final class StandbyMutants {
   private static final String LOSSLESS = "own: only a forced promotion loses acknowledged writes";
   private static final String ONE = "own: two clusters accept writes only after a warning";
   private static final String DAMAGE = "own: a standby does not promote corrupt files";
+  private static final String ERASED = "own: erased data is in no file of a promoted standby";
   private static final String VOTES = "§5.2: a peer does not forget its vote";
   private static final String ERASURE = "own: deleted data leaves a standby by the deadline";
 
@@ -106,6 +107,37 @@ final class StandbyMutants {
             ONE,
             Story.PROMOTION,
             in("Promotion", "&& stops.hasArchive()", "&& offer.state().isPresent()")),
+        mutant(
+            "a repeated promotion does not ask the archive",
+            LOSSLESS,
+            Story.ABANDONED_PROMOTION,
+            in("Promotion", "decision.standingIn(archive)", "ArchivedStops.Standing.HOLDS")),
+        mutant(
+            "a node carries out a void decision",
+            LOSSLESS,
+            Story.ABANDONED_PROMOTION,
+            in(
+                "Standby",
+                "standingOf(takeover) == ArchivedStops.Standing.VOID",
+                "standingOf(takeover) == null")),
+        mutant(
+            "a decision without a fence outlives `ctl open --force`",
+            LOSSLESS,
+            Story.ABANDONED_PROMOTION,
+            edit(
+                "internal/recovery/archive/ArchivedStops.java",
+                "|| isReopenedAfter(takeover)",
+                "")),
+        mutant(
+            "a promotion does not wait for a requested erasure",
+            ERASED,
+            Story.STANDBY,
+            in("Standby", "!hasErasedFor(decided)", "false")),
+        mutant(
+            "a standby that follows ignores a requested erasure",
+            ERASED,
+            Story.STANDBY,
+            in("StandbyReplay", "isFinal || applied > segment", "isFinal")),
         mutant(
             "a standby does not scrub its tables",
             DAMAGE,

@@ -203,6 +203,7 @@ enum Story implements LongFunction<String> {
   ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
   ARCHIVE_LOCATION(1, new UnitTests("recovery.archive.ArchiveLocationTest")),
   STANDBY(1, new UnitTests("recovery.archive.StandbyTest")),
+  ABANDONED_PROMOTION(1, new UnitTests("recovery.archive.AbandonedPromotionTest")),
   PROMOTION(1, new UnitTests("recovery.archive.PromotionTest")),
   LOCAL_RESTORE(1, new UnitTests("recovery.archive.LocalRestoreTest")),
   ARCHIVE_REQUESTS(1, new UnitTests("recovery.archive.ArchiverRequestsTest")),

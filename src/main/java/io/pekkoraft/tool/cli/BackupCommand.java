@@ -12,6 +12,7 @@ import io.pekkoraft.internal.recovery.archive.ScratchRestore;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
+import io.pekkoraft.internal.recovery.standby.Coordination;
 import io.pekkoraft.store.javadsl.Backups;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -326,6 +327,9 @@ final class BackupCommand {
               + (targets.size() == 1 ? "the node on " : "one node on each of ")
               + targets
               + ".");
+      if (result.groups() > 0) {
+        println(Coordination.REPEAT_ERASURES);
+      }
       result
           .peers()
           .forEach(

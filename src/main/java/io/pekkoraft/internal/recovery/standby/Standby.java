@@ -551,6 +551,9 @@ public final class Standby implements Job {
     directory.publish();
     succeeded();
     damage = Optional.empty();
+    if (plan.end().isPresent() && options.run().isEmpty()) {
+      environment.out().accept(Coordination.REPEAT_ERASURES);
+    }
     return end(
         (plan.end().isPresent() ? "The restore is complete." : "The standby is promoted.")
             + " Start the node on ["
