@@ -155,17 +155,23 @@ final class MachineSnapshotTask implements Job {
             || sinceVerified >= verificationInterval.toNanos()
             || !awaitingThisRun.isEmpty();
     isVerifying = verifies;
+    var began = now();
     storing =
         Optional.of(
             snapshots
                 .logEnds(/* countsElapsedTime= */ verifies)
-                .thenComposeAsync(ends -> storeIfChanged(own, before, ends, verifies), threads));
+                .thenComposeAsync(
+                    ends -> storeIfChanged(own, before, began, ends, verifies), threads));
     return Next.when(storing.get());
   }
 
   /** Runs on another thread, and changes no field. */
   private CompletableFuture<StoredSet> storeIfChanged(
-      Generation own, StoredSet before, Map<String, Optional<LogEnd>> current, boolean verifies) {
+      Generation own,
+      StoredSet before,
+      Instant began,
+      Map<String, Optional<LogEnd>> current,
+      boolean verifies) {
     var unchanged = new TreeMap<>(before.snapshotFolders());
     unchanged
         .keySet()
@@ -191,22 +197,31 @@ final class MachineSnapshotTask implements Job {
                   BackupSource.ARCHIVE_PATIENCE,
                   () -> archiver.catalogIfWriting().isEmpty());
             })
-        .thenApplyAsync(copies -> store(own, before, copies, unchanged), threads);
+        .thenApplyAsync(copies -> store(own, before, began, copies, unchanged), threads);
   }
 
   /** Runs on another thread, and changes no field. */
   private StoredSet store(
-      Generation own, StoredSet before, MachineCopies copies, Map<String, String> unchanged) {
+      Generation own,
+      StoredSet before,
+      Instant began,
+      MachineCopies copies,
+      Map<String, String> unchanged) {
     try (copies) {
-      var time = Instant.ofEpochMilli(environment.clock().baselineMicros() / 1000 + 1);
+      var ended = now().plusMillis(1);
       var latest = archiver.requireWriting(own);
-      var folder = archived.store(latest, copies.files(latest.format(), time, unchanged), throttle);
+      var folder =
+          archived.store(latest, copies.files(latest.format(), began, ended, unchanged), throttle);
       var lastIndexes = copies.lastIndexes();
       var folders = new TreeMap<>(unchanged);
       lastIndexes.forEach((group, index) -> index.ifPresent(copied -> folders.put(group, folder)));
       unchanged.keySet().forEach(group -> lastIndexes.put(group, before.lastIndexes().get(group)));
       return new StoredSet(Optional.of(folder), lastIndexes, folders, copies.problem());
     }
+  }
+
+  private Instant now() {
+    return Instant.ofEpochMilli(environment.clock().baselineMicros() / 1000);
   }
 
   private Next onStored(StoredSet set) {

@@ -36,7 +36,8 @@ import java.util.stream.Stream;
  * Says what a backup contains. It is the file {@code manifest.json}.
  *
  * @param format the format version of the data
- * @param time when the backup began, in ISO 8601
+ * @param time when the backup began, in ISO 8601. For a set of machine snapshots in the archive, it
+ *     is when the last snapshot had been copied, so that no snapshot has a later command
  * @param checkpoints one for each event group; none without an event store
  * @param replicas of each group of the placement; 0 if the node ran only plain groups
  * @param cluster whether the placement ran on Pekko Cluster
@@ -45,6 +46,7 @@ import java.util.stream.Stream;
  *     them, takes their snapshots from older backups instead of regarding them as deleted
  * @param unchangedMachineGroups the machine groups whose current snapshot is in an earlier backup
  *     of the same archive, with the folder of that backup
+ * @param machinesAsOf only for such a set: when it began. Its snapshots have all earlier commands
  */
 record BackupManifest(
     int format,
@@ -57,7 +59,8 @@ record BackupManifest(
     @JsonSetter(nulls = Nulls.AS_EMPTY) List<MachineGroup> machineGroups,
     @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missingMachineGroups,
     @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_EMPTY)
-        Map<String, String> unchangedMachineGroups) {
+        Map<String, String> unchangedMachineGroups,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> machinesAsOf) {
 
   static final String FILE = "manifest.json";
 
@@ -182,7 +185,7 @@ record BackupManifest(
     var plain = plainGroups.stream().filter(it -> groups.contains(it.name())).toList();
     var machines = machineGroups.stream().filter(it -> groups.contains(it.name())).toList();
     return new BackupManifest(
-        format, id, time, List.of(), 0, false, plain, machines, List.of(), Map.of());
+        format, id, time, List.of(), 0, false, plain, machines, List.of(), Map.of(), machinesAsOf);
   }
 
   BackupInfo describe(Path directory, long bytes) {

@@ -194,7 +194,8 @@ public final class BackupSource implements BackupContent {
             plainGroups,
             machines.groups(),
             machines.missing(),
-            Map.of()));
+            Map.of(),
+            Optional.empty()));
     eventFiles.ifPresent(it -> it.addTo(files));
     for (var index = 0; index < snapshots.size(); index++) {
       var content = snapshots.get(index).content();

@@ -53,22 +53,26 @@ public final class MachineCopies implements AutoCloseable {
   /**
    * The files of a backup that has nothing but these snapshots.
    *
+   * @param began the snapshots have all commands before this time
+   * @param ended the snapshots have no command after this time
    * @param unchanged the groups that were not copied, with the folders of their current snapshots
    */
-  public BackupFiles files(int format, Instant time, Map<String, String> unchanged) {
+  public BackupFiles files(
+      int format, Instant began, Instant ended, Map<String, String> unchanged) {
     var files = new PendingFiles();
     files.add(
         new BackupManifest(
             format,
             UUID.randomUUID().toString(),
-            time.toString(),
+            ended.toString(),
             List.of(),
             0,
             false,
             List.of(),
             groups(),
             Stream.concat(missing().stream(), unchanged.keySet().stream()).toList(),
-            unchanged));
+            unchanged,
+            Optional.of(began)));
     addTo(files);
     return files;
   }

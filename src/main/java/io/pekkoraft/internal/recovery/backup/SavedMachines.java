@@ -67,7 +67,7 @@ public final class SavedMachines {
     }
     var folders = new TreeMap<>(manifest.unchangedMachineGroups());
     manifest.machineGroups().forEach(group -> folders.put(group.name(), backup.folder()));
-    var time = Instant.parse(manifest.time());
+    var time = manifest.machinesAsOf().orElse(Instant.parse(manifest.time()));
     folders.forEach(
         (name, folder) -> {
           var location = new Location(folder, name);

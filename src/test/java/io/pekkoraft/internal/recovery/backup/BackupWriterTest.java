@@ -45,7 +45,8 @@ class BackupWriterTest {
             List.of(group),
             List.of(),
             List.of(),
-            Map.of());
+            Map.of(),
+            Optional.empty());
     var out = new ByteArrayOutputStream();
     Stream.of(
             Frame.of(Kind.WAITING),

@@ -123,7 +123,17 @@ class EventGroupFilesTest {
     var json =
         AdminJson.write(
             new BackupManifest(
-                format, "", time, groups, 0, false, List.of(), List.of(), List.of(), Map.of()));
+                format,
+                "",
+                time,
+                groups,
+                0,
+                false,
+                List.of(),
+                List.of(),
+                List.of(),
+                Map.of(),
+                Optional.empty()));
 
     assertThat(BackupManifest.parse(json).checkpoints().get(0).lastScrub()).isEqualTo(scrubbed);
   }

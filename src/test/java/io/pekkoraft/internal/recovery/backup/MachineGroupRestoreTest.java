@@ -198,7 +198,8 @@ class MachineGroupRestoreTest {
             List.of(new BackupManifest.PlainGroup("plain", 1, 1, 0, List.of("p1"), true)),
             List.of(),
             List.of(),
-            Map.of());
+            Map.of(),
+            Optional.empty());
     var backup = Files.createDirectory(directory.resolve("backup"));
     var upload = new BackupUpload(new DirectoryStore(backup), "");
     upload.put(BackupManifest.FILE, AdminJson.write(manifest));

@@ -70,7 +70,8 @@ public final class ModelBackup implements BackupContent {
             List.of(),
             List.of(),
             List.of(),
-            Map.of()));
+            Map.of(),
+            Optional.empty()));
     contents.forEach((name, content) -> add(files, name, content));
   }
 
@@ -96,7 +97,8 @@ public final class ModelBackup implements BackupContent {
             List.of(),
             groups,
             Stream.concat(missing.stream(), unchanged.keySet().stream()).toList(),
-            unchanged));
+            unchanged,
+            Optional.empty()));
     groups.forEach(it -> add(files, it.file(), Bytes.wrap(new byte[1])));
     return files;
   }
