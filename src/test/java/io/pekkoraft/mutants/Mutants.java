@@ -50,6 +50,7 @@ final class Mutants {
             RegressionMutants.all(),
             ArchiveMutants.all(),
             StandbyMutants.all(),
+            DisasterMutants.all(),
             StopMutants.all(),
             ClockMutants.all(),
             LockMutants.all(),

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.store.writer.FencingStories;
 import io.pekkoraft.lock.LockChaos;
 import io.pekkoraft.lock.LockStories;
 import io.pekkoraft.testkit.ArchiveStories;
+import io.pekkoraft.testkit.DisasterStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.HistoryStories;
@@ -207,6 +208,13 @@ enum Story implements LongFunction<String> {
   PROMOTION(1, new UnitTests("recovery.archive.PromotionTest")),
   LOCAL_RESTORE(1, new UnitTests("recovery.archive.LocalRestoreTest")),
   ARCHIVE_REQUESTS(1, new UnitTests("recovery.archive.ArchiverRequestsTest")),
+  FORCED_FAILOVER(3, DisasterStories::forcedFailover),
+  REOPENED_CLUSTER(1, DisasterStories::reopenedCluster),
+  SECOND_FAILOVER(1, DisasterStories::abandonedFailover),
+  FAILOVER_AFTER_ERASURE(2, DisasterStories::erasureBeforeFailover),
+  RESTORE_INTO_OTHER_GROUPS(2, DisasterStories::restoreIntoOtherGroups),
+  SUCCESSOR_WITH_SLOW_CLOCKS(1, DisasterStories::successorWithSlowClocks),
+  BUSY_MACHINE_GROUP(3, DisasterStories::busyMachineGroup),
   ARCHIVE_FAILOVER(2, ArchiveStories::failover),
   ARCHIVE_EXPIRY(1, ArchiveStories::expiry),
   CLOSURE(1, new UnitTests("recovery.archive.DurableWriteGateTest")),

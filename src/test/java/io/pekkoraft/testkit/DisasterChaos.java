@@ -27,6 +27,10 @@ public final class DisasterChaos {
   private static final Duration PATIENCE = Duration.ofSeconds(15);
   private static final Duration MAX_FAULT = Duration.ofSeconds(8);
 
+  /** A standby that pauses falls behind the expiry, and has to load a newer base backup. */
+  private static final String SHORT_RETENTION =
+      "pekko-raft.archive { base-interval = 10s, retention = 15s }";
+
   private final DisasterOperator operator;
   private final Hosts hosts;
   private final SplittableRandom random;
@@ -52,11 +56,15 @@ public final class DisasterChaos {
     this.mistakeRate = hosts.anyOf(List.of(0.05, 0.15, 0.3));
   }
 
-  /** An odd seed begins with one event group, and an even one with two. */
+  /**
+   * An odd seed begins with one event group, and an even one with two. With every third seed, the
+   * first archive expires within seconds.
+   */
   public static Hosts run(long seed) {
     return DisasterOperator.run(
         seed,
         seed % 2 == 0 ? 2 : 1,
+        seed % 3 == 0 ? SHORT_RETENTION : "",
         operator -> {
           var chaos = new DisasterChaos(operator);
           for (var round = 0; round < ROUNDS; round++) {
@@ -78,13 +86,14 @@ public final class DisasterChaos {
 
   private void runProcedure() {
     var cluster = operator.current();
-    switch (random.nextInt(12)) {
+    switch (random.nextInt(13)) {
       case 0, 1, 2 -> failOverAsPlanned(cluster);
       case 3, 4 -> failOverByForce(cluster);
       case 5, 6 -> abandonFailover();
       case 7, 8 -> erase(cluster);
       case 9 -> restore(cluster);
       case 10 -> promoteTwoStandbys(cluster);
+      case 11 -> pauseStandby(cluster);
       default -> IntStream.range(0, 4).forEach(count -> step(this::anyCommand));
     }
     pause(3);
@@ -134,7 +143,12 @@ public final class DisasterChaos {
       case 1 -> cluster.destroy();
       case 2 -> {
         cluster.destroy();
-        if (!standby.options().meetsInArchive()) {
+        if (!standby.options().meetsInArchive() && !cluster.isArchiveLost()) {
+          cluster.loseArchive();
+        }
+      }
+      case 3 -> {
+        if (!standby.options().meetsInArchive() && chance(0.5)) {
           cluster.loseArchive();
         }
       }
@@ -172,6 +186,15 @@ public final class DisasterChaos {
     if (random.nextBoolean()) {
       failOverAsPlanned(standby.source);
     }
+  }
+
+  private void pauseStandby(DisasterCluster cluster) {
+    var standby = standbyOf(cluster);
+    standby.machines.stream()
+        .filter(it -> chance(0.7))
+        .forEach(SimulatedStandby.Machine::interrupt);
+    pause(50);
+    standby.start();
   }
 
   private void erase(DisasterCluster cluster) {
@@ -289,6 +312,9 @@ public final class DisasterChaos {
     if (chance(faultRate)) {
       crashSoon(hosts.anyOf(standby.machines));
     }
+    if (chance(0.3)) {
+      standby.eraseWithin = Duration.ofSeconds(40);
+    }
     return standby;
   }
 
@@ -320,7 +346,7 @@ public final class DisasterChaos {
     var isStarted = operator.successorOf(standby).isPresent();
     // With a majority of its disks lost, the new cluster does not have the data any more.
     if (operator.poll(standby::isFinished, PATIENCE)
-        && standby.lostDisks() == 0
+        && (standby.lostDisks() == 0 || standby.hasQuorum())
         && (isStarted || operator.clusters.size() < MAX_CLUSTERS)) {
       // A run would take too long with more than two running clusters.
       operator.clusters.stream()
@@ -358,11 +384,13 @@ public final class DisasterChaos {
 
   private void disturbStandby(SimulatedStandby standby) {
     var machine = hosts.anyOf(standby.machines);
-    if (machine.isRunning()
-        && !standby.oracle.hasReport()
-        && standby.lostDisks() == 0
-        && chance(0.2)) {
+    if (machine.isRunning() && standby.lostDisks() == 0 && chance(0.2)) {
       machine.loseDisk();
+      machine.start();
+    } else if (machine.isRunning() && chance(0.2)) {
+      // A standby finds the damage when it opens or scrubs the table. The restart comes sooner.
+      machine.flipBit();
+      machine.kill();
       machine.start();
     } else {
       crashSoon(machine);
@@ -398,6 +426,7 @@ public final class DisasterChaos {
     UNREACHABLE,
     FAILING_REQUESTS,
     SLOW,
+    LATE_UPLOADS,
     READ_ONLY,
     NOT_MOUNTED,
     WRONG_LISTINGS,
@@ -412,6 +441,7 @@ public final class DisasterChaos {
       case UNREACHABLE -> archive.failWhen(() -> true);
       case FAILING_REQUESTS -> archive.failWhen(() -> random.nextInt(50) == 0);
       case SLOW -> cluster.slowArchiveDown(Duration.ofMillis(400));
+      case LATE_UPLOADS -> archive.delayUploadsWhen(() -> random.nextInt(4) == 0);
       case READ_ONLY -> cluster.makeArchiveReadOnly();
       case NOT_MOUNTED -> archive.unmount();
       case WRONG_LISTINGS -> archive.spoilListings();
@@ -437,12 +467,18 @@ public final class DisasterChaos {
     operator.clusters.stream().filter(it -> it != cluster).forEach(DisasterCluster::stop);
     cluster.hosts.faults().awaitEnd();
     operator.clusters.forEach(DisasterCluster::healArchive);
-    List.copyOf(operator.standbys).forEach(operator::delete);
-    if (cluster.isArchiveLost()) {
+    if (cluster.isDestroyed() && cluster.isArchiveLost()) {
+      promoteWithoutArchive(cluster);
       return;
-    } else if (cluster.isDestroyed()) {
+    }
+    List.copyOf(operator.standbys).forEach(operator::delete);
+    if (cluster.isDestroyed()) {
       operator.promote(
           operator.follow(cluster, cluster.hosts.groups(), true), /* isForced= */ true);
+      return;
+    } else if (cluster.isArchiveLost()) {
+      cluster.restartWithoutFinalSegment();
+      cluster.requireWrites();
       return;
     }
     // Commands from before may still be running, so the operator may have to repeat this one.
@@ -459,5 +495,24 @@ public final class DisasterChaos {
     if (random.nextBoolean()) {
       operator.failOverAsPlanned(operator.follow(cluster, random.nextInt(1, 3), true));
     }
+  }
+
+  /** The data still exists if a node of a standby shows a complete state. */
+  private void promoteWithoutArchive(DisasterCluster cluster) {
+    var standbys =
+        operator.standbys.stream()
+            .filter(it -> it.source == cluster && it.options().end().isEmpty())
+            .toList();
+    standbys.forEach(SimulatedStandby::start);
+    hosts.runFor(Duration.ofSeconds(15));
+    standbys.stream()
+        .filter(it -> it.eraseWithin.toDays() > 0 && it.lostDisks() == 0)
+        .filter(
+            it ->
+                it.status().stream()
+                    .flatMap(status -> status.nodes().stream())
+                    .anyMatch(node -> node.asOf().isPresent()))
+        .findFirst()
+        .ifPresent(standby -> operator.promote(standby, /* isForced= */ true));
   }
 }

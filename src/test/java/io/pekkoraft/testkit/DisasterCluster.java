@@ -47,7 +47,8 @@ final class DisasterCluster {
   private static final Duration REQUEST_INTERVAL = Duration.ofMillis(600);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final String SETTINGS =
-      "pekko-raft { archive { interval = 1s, machine-interval = 5s }, placement.lost-after = 60s }";
+      "pekko-raft.archive { interval = 1s, machine-interval = 5s }\n"
+          + "pekko-raft.placement.lost-after = 60s";
 
   final Hosts hosts;
   final SimulatedArchive archive;
@@ -128,7 +129,7 @@ final class DisasterCluster {
     return host.ask(new Append(id, Append.ANY, List.of(event)));
   }
 
-  private CompletableFuture<?> drawTicket(Host host) {
+  CompletableFuture<?> drawTicket(Host host) {
     var sentAt = hosts.wallTime();
     return request(host, it -> it.tickets().propose(new Tickets.Draw()))
         .thenAccept(ticket -> oracle.drew(ticket, sentAt));
@@ -238,6 +239,15 @@ final class DisasterCluster {
     hosts.runFor(Duration.ofSeconds(1)); // A host may be about to restart after a failed start.
     hosts.all().forEach(Host::kill);
     isDestroyed = true;
+  }
+
+  /** The guide's way to open a cluster whose archive is lost. It gives up all standbys. */
+  void restartWithoutFinalSegment() {
+    hosts.record("OPERATOR restarts " + this + " with final-segment = off");
+    oracle.opensByForce(new CompletableFuture<>());
+    stop();
+    hosts.configure("pekko-raft.archive.final-segment = off");
+    start();
   }
 
   boolean isRunning() {

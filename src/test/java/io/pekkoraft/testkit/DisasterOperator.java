@@ -38,19 +38,28 @@ final class DisasterOperator {
   private final Path root;
   private int createdStandbys;
 
+  /** How far the clocks of the next successor are ahead. */
+  Duration successorClockSkew = Duration.ZERO;
+
   /** The cluster to which the operator sends the clients. The others get writes nevertheless. */
   private DisasterCluster current;
 
-  private DisasterOperator(Hosts hosts, Path root) {
+  private DisasterOperator(Hosts hosts, Path root, String settings) {
     this.hosts = hosts;
     this.root = root;
     this.current = new DisasterCluster(hosts, "n");
     clusters.add(current);
+    hosts.configure(settings);
     current.found();
   }
 
   /** Runs a story that begins with one cluster under load, which has a base backup. */
   static Hosts run(long seed, int groups, Consumer<DisasterOperator> story) {
+    return run(seed, groups, "", story);
+  }
+
+  /** Like the other method, with further settings for the first cluster. */
+  static Hosts run(long seed, int groups, String settings, Consumer<DisasterOperator> story) {
     try {
       var root = Files.createTempDirectory("pekko-raft-disaster");
       try {
@@ -59,7 +68,7 @@ final class DisasterOperator {
             SimulatedStandby.NODES,
             groups,
             hosts -> {
-              var operator = new DisasterOperator(hosts, root);
+              var operator = new DisasterOperator(hosts, root, settings);
               try {
                 story.accept(operator);
                 hosts.runFor(Duration.ZERO); // Throws if the last check has failed.
@@ -154,6 +163,9 @@ final class DisasterOperator {
       hosts.record("OPERATOR starts " + successor + " on the directories of " + standby);
       successors.put(standby, successor);
       clusters.add(successor);
+      if (!successorClockSkew.isZero()) {
+        successor.hosts.all().forEach(host -> host.setClockSkew(successorClockSkew));
+      }
       standby.oracle.isSucceededBy(successor.oracle);
       standby.oracle.started(successor.oracle, successor.startOn(standby.directories()));
       successor.beginLoad();

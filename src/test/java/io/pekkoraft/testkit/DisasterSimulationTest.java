@@ -3,7 +3,6 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Slow;
-import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -62,9 +61,27 @@ class DisasterSimulationTest {
   }
 
   @Test
-  @Disabled("Most seeds find the two faults of the disabled stories.")
   @DisplayName("random commands and faults break no rule, and a seed always gives the same run")
   void chaos() {
     assertThat(DisasterChaos.run(1).hash()).isEqualTo(DisasterChaos.run(1).hash());
+  }
+
+  @Test
+  @DisplayName(
+      "offsets rise above those that a restore discards, even if the new clocks are behind")
+  void successorWithSlowClocks() {
+    DisasterStories.successorWithSlowClocks(1);
+  }
+
+  @Test
+  @DisplayName("a machine group has all commands before the time that the promotion reports")
+  void busyMachineGroup() {
+    DisasterStories.busyMachineGroup(1);
+  }
+
+  @Test
+  @DisplayName("a standby can be promoted by force after the loss of the archive")
+  void lostArchive() {
+    DisasterStories.lostArchive(1);
   }
 }

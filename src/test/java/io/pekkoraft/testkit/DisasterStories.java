@@ -1,5 +1,6 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.internal.cluster.placement.Placement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -146,6 +147,59 @@ public final class DisasterStories {
               operator.begin(
                   cluster,
                   new SimulatedStandby.Options(3, Optional.of(time), /* meetsInArchive= */ true)));
+        });
+  }
+
+  /** Neither the restored data nor the new clocks, which are behind, show the highest offset. */
+  public static void successorWithSlowClocks(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          var cluster = operator.current();
+          var time = operator.hosts.wallTime();
+          operator.hosts.runFor(Duration.ofSeconds(20));
+          operator.require("ctl close", cluster.close());
+          cluster.destroy();
+          operator.successorClockSkew = Duration.ofSeconds(-30);
+          operator.finish(
+              operator.begin(
+                  cluster,
+                  new SimulatedStandby.Options(1, Optional.of(time), /* meetsInArchive= */ true)));
+        });
+  }
+
+  /** The region is lost with its archive, so the promotion takes the state that the nodes have. */
+  public static void lostArchive(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          var cluster = operator.current();
+          var standby = operator.follow(cluster, 2, /* meetsInArchive= */ false);
+          operator.hosts.runFor(Duration.ofSeconds(4));
+          cluster.loseArchive();
+          cluster.destroy();
+          operator.promote(standby, /* isForced= */ true);
+        });
+  }
+
+  /** A machine group acknowledges commands while its last snapshot is being archived. */
+  public static void busyMachineGroup(long seed) {
+    DisasterOperator.run(
+        seed,
+        1,
+        operator -> {
+          var cluster = operator.current();
+          var standby = operator.follow(cluster, 1, /* meetsInArchive= */ true);
+          var archiver = cluster.hosts.lastLeaderOf(Placement.groupName(0));
+          cluster.hosts.faults().inject(Fault.SLOW_DISK, archiver, Duration.ofSeconds(7));
+          for (var count = 0; count < 700; count++) {
+            cluster.drawTicket(cluster.hosts.lastLeaderOf("tickets"));
+            operator.hosts.runFor(Duration.ofMillis(10));
+          }
+          cluster.destroy();
+          operator.promote(standby, /* isForced= */ true);
         });
   }
 }

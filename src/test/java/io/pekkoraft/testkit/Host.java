@@ -388,7 +388,9 @@ final class Host {
   void setClockSkew(Duration skew) {
     hosts.record(this + " has a clock that is ahead by " + skew);
     clockSkew = skew;
-    process.wallClockSkew(skew);
+    if (process != null) {
+      process.wallClockSkew(skew);
+    }
   }
 
   /** Asks the leaders of all event groups to hand over to another peer. */

@@ -130,6 +130,18 @@ final class RestoredDirectory {
     public void close() {}
   }
 
+  /** Flips a bit in a table of a database, if there is one. */
+  void flipBit(RandomGenerator random) {
+    var tables = files.allFiles();
+    tables
+        .entrySet()
+        .removeIf(it -> !it.getKey().toString().endsWith(".sst") || it.getValue().length == 0);
+    if (!tables.isEmpty()) {
+      var table = List.copyOf(tables.keySet()).get(random.nextInt(tables.size()));
+      files.flipBit(table, random.nextLong(8L * tables.get(table).length));
+    }
+  }
+
   // The finished directory.
 
   PlacementStorage placement() {
@@ -154,7 +166,11 @@ final class RestoredDirectory {
             });
   }
 
-  /** Empty if the node joins its cluster without data. */
+  /** False if the node joins its cluster without data. */
+  boolean hasPeers() {
+    return journal().isPresent();
+  }
+
   private Optional<Journal> journal() {
     var file = path.resolve(JOURNAL_FILE);
     try {

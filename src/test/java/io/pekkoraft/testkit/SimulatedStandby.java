@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.stream.Stream;
 
 /**
@@ -33,7 +34,6 @@ import java.util.stream.Stream;
 final class SimulatedStandby {
   static final int NODES = 3;
 
-  private static final Duration ERASE_WITHIN = Duration.ofDays(7);
   private static final Duration PROMOTION_PAUSE = Duration.ofMillis(200);
 
   /** Each switch to another thread costs time, and the nodes poll all the time. */
@@ -42,6 +42,9 @@ final class SimulatedStandby {
   final DisasterCluster source;
   final DisasterOracle.Failover oracle;
   final List<Machine> machines = new ArrayList<>();
+
+  /** The option of the commands that start from now on. */
+  Duration eraseWithin = Duration.ofDays(7);
 
   private final Hosts hosts;
   private final String name;
@@ -52,6 +55,9 @@ final class SimulatedStandby {
   private final List<SimulatedCommand<?>> promotions = new ArrayList<>();
   private int directories;
   private int lostDisks;
+
+  /** How many directories the new cluster is founded with. */
+  private int founders = NODES;
 
   /**
    * @param groups the number of event groups of the new cluster
@@ -115,6 +121,7 @@ final class SimulatedStandby {
     private List<RestoredDirectory> others = othersBeside(directory);
 
     private Optional<SimulatedCommand<?>> command = Optional.empty();
+    private boolean isInterrupted;
 
     private Machine(String node) {
       this.node = node;
@@ -130,6 +137,7 @@ final class SimulatedStandby {
           each.dropDatabasesIfDeleted();
           each.useBy(started);
         }
+        isInterrupted = false;
         command = Optional.of(started);
         started.result().thenRun(SimulatedStandby.this::onNodeFinished);
       }
@@ -190,7 +198,7 @@ final class SimulatedStandby {
           new Standby(
               sourceFor(own),
               new Coordination(source.connect(own, coordination, INTERLEAVING_OF_NODES)),
-              new Standby.Options(directory.path(), node, "", NODES, target, point(), ERASE_WITHIN),
+              new Standby.Options(directory.path(), node, "", NODES, target, point(), eraseWithin),
               new Standby.Environment(
                   directory.files(),
                   directory::openJournal,
@@ -202,6 +210,10 @@ final class SimulatedStandby {
         while (standby.step() instanceof Job.Next.After next) {
           // Even a busy node takes some time, so that an endless loop does not stop the world.
           own.sleep(next.delay().plusMillis(1));
+          if (isInterrupted) {
+            standby.flush();
+            throw new CancellationException("The command was interrupted.");
+          }
         }
         return true;
       } finally {
@@ -222,10 +234,21 @@ final class SimulatedStandby {
       command.ifPresent(SimulatedCommand::kill);
     }
 
+    /** Like Ctrl-C. */
+    void interrupt() {
+      hosts.record("OPERATOR interrupts " + node);
+      isInterrupted = true;
+    }
+
     void losePower() {
       kill();
       hosts.record("FAULT " + node + " loses power");
       directory.files().losePower();
+    }
+
+    void flipBit() {
+      hosts.record("FAULT a bit flips in a table of " + node);
+      directory.flipBit(hosts.random());
     }
 
     void loseDisk() {
@@ -298,6 +321,7 @@ final class SimulatedStandby {
         .result()
         .thenAccept(
             decision -> {
+              founders = decision.cluster().directories().size();
               var report = reportOf(decision, startedAt);
               command.print("promoted: " + report + " " + decision.losses());
               oracle.reported(report);
@@ -346,6 +370,11 @@ final class SimulatedStandby {
 
   boolean isFinished() {
     return machines.stream().allMatch(Machine::isFinished);
+  }
+
+  /** Whether a majority of the founders still have their finished directories. */
+  boolean hasQuorum() {
+    return 2 * directories().stream().filter(RestoredDirectory::hasPeers).count() > founders;
   }
 
   int lostDisks() {

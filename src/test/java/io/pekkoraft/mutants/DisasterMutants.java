@@ -1,0 +1,77 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) for each rule of the disaster simulation. */
+final class DisasterMutants {
+  private static final String ONE = "own: two clusters accept writes only after a warning";
+  private static final String REPORT = "own: a failover loses no more than its command reports";
+  private static final String ERASURE = "own: erased data does not return with a planned failover";
+  private static final String RISING = "own: fencing tokens and offsets rise in a successor";
+  private static final String SERVICE = "own: the guide's procedure restores service";
+
+  private DisasterMutants() {}
+
+  private static Mutant.Edit in(String type, String text, String replacement) {
+    return edit("internal/recovery/" + type + ".java", text, replacement);
+  }
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "an open node ignores a forced promotion",
+            ONE,
+            Story.FORCED_FAILOVER,
+            in(
+                "archive/DurableWriteGate",
+                "state() != State.OPEN || hasUsedArchive.getAsBoolean()",
+                "state() != State.OPEN")),
+        mutant(
+            "a promotion trusts the final segment of a cluster that was opened again",
+            REPORT,
+            Story.REOPENED_CLUSTER,
+            in("archive/ArchivedStops", ".filter(it -> !hasResumed(newest))", "")),
+        mutant(
+            "a forced promotion reports a time that is too late",
+            REPORT,
+            Story.FORCED_FAILOVER,
+            in(
+                "archive/ArchiveCut",
+                "Instant.ofEpochMilli(end.millis())",
+                "Instant.ofEpochMilli(end.millis() + 900)")),
+        mutant(
+            "a machine group is reported as of the end of its copy",
+            REPORT,
+            Story.BUSY_MACHINE_GROUP,
+            in("backup/MachineCopies", "Optional.of(began)", "Optional.of(ended)")),
+        mutant(
+            "a planned promotion ignores the erasures of the former cluster",
+            ERASURE,
+            Story.FAILOVER_AFTER_ERASURE,
+            in("standby/Promotion", "losses.isEmpty() ? lastErasure()", "false ? lastErasure()")),
+        mutant(
+            "a restored machine group continues at the index of its snapshot",
+            RISING,
+            Story.RESTORE_INTO_OTHER_GROUPS,
+            in(
+                "backup/RestoredSnapshot",
+                "NewStart.afterBackup(highestSaved, saved.toEpochMilli(), now.toEpochMilli())",
+                "LogIndex.of(highestSaved + 1)")),
+        mutant(
+            "a restored cluster takes its offsets only from its own clock",
+            RISING,
+            Story.SUCCESSOR_WITH_SLOW_CLOCKS,
+            in(
+                "backup/StagedGroups",
+                "store.write(WriterHandover.raiseCeiling(Math.max(atLeast, own)));",
+                "")),
+        mutant(
+            "ctl open --force leaves the promotion in the archive",
+            SERVICE,
+            Story.SECOND_FAILOVER,
+            in("archive/OrderlyStop", "stops.abandonPromotions();", "")));
+  }
+}
