@@ -158,8 +158,14 @@ class PromotionTest extends StandbyFixture {
     assertThat(stops().promotion()).isPresent();
   }
 
+  @Test
+  @DisplayName("a forced promotion shuts the former cluster out if the base's manifest is corrupt")
+  void corruptManifest() {
+    corruptArchive("manifest");
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"manifest", "checksums", "segment-", ".final", "claims/"})
+  @ValueSource(strings = {"checksums", "segment-", ".final", "claims/"})
   @DisplayName("a forced promotion shuts the former cluster out, whichever objects are corrupt")
   void corruptArchive(String objects) {
     var node = start(1);
