@@ -290,6 +290,26 @@ class ArchiveInDirectoryTest {
 
   @Test
   @FullTier
+  @DisplayName("an entity that exceeds the usual limit of a request is undeleted")
+  void largeUndelete() throws Exception {
+    systems = new PersistenceSystems(directory, 1);
+    var node = systems.start("node", archiving());
+    awaitValue(() -> status(node).newest(), Optional::isPresent);
+    var text = "x".repeat(300_000);
+    await(Notebook.write(node, ID, text));
+    var time = Instant.now().plusMillis(1);
+    awaitValue(() -> status(node).newest(), it -> it.filter(time::isBefore).isPresent());
+    var port = await(RaftManagement.bind(node, "127.0.0.1", 0)).localAddress().getPort();
+    var endpoint = "--endpoint=http://127.0.0.1:" + port;
+    Shell.run("ctl", endpoint, "delete-entity", ID, "--yes").exits(0);
+
+    Shell.run("ctl", endpoint, "undelete-entity", ID, "--time=" + time).exits(0);
+
+    assertThat(await(Notebook.write(node, ID, "y"))).hasSize(text.length() + 1);
+  }
+
+  @Test
+  @FullTier
   @DisplayName(
       "damage that a job's verification finds is a warning on all nodes and starts a base; the job"
           + " then leaves without a problem")
