@@ -79,6 +79,13 @@ public final class S3Server implements AutoCloseable {
     return "s3://" + BUCKET + "/" + prefix + "?region=us-east-1&endpoint=" + endpoint();
   }
 
+  /** The options that give the credentials to another JVM. */
+  public List<String> jvmOptions() {
+    return credentials.entrySet().stream()
+        .map(it -> "-D" + it.getKey() + "=" + it.getValue())
+        .toList();
+  }
+
   public void start() throws Exception {
     process = builder.start();
     awaitValue(this::problem, Optional::isEmpty);

@@ -39,10 +39,10 @@ final class Load implements AutoCloseable {
   /** Enough that most nodes have the shard of a product. */
   private static final int MIN_CLIENTS = 6;
 
-  private final ShopCluster cluster;
   private final List<Client> clients;
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Future<?>> running = new ArrayList<>();
+  private volatile ShopCluster cluster;
   private volatile CountDownLatch stopped = new CountDownLatch(0);
   private volatile boolean isAtFullSpeed;
 
@@ -129,6 +129,16 @@ final class Load implements AutoCloseable {
   void rewindTo(Map<String, Long> sold) throws Exception {
     stop();
     clients.forEach(client -> client.sold = sold.get(client.product));
+  }
+
+  /**
+   * Stops the clients, and sends them to another cluster. That cluster must have all their sales,
+   * before a new sale could make up for a lost one.
+   */
+  void moveTo(ShopCluster successor) throws Exception {
+    stop();
+    cluster = successor;
+    readProducts();
   }
 
   /** Requires that all groups sell, stops the clients, and checks the stock of each product. */
