@@ -140,6 +140,16 @@ final class CheckpointDownload {
     return state.hasTurn() && problem().isEmpty();
   }
 
+  /** Whether this download is trying to advance, but has failed for so long that others may run. */
+  boolean isStalled() {
+    return state.hasTurn() && problem().isPresent();
+  }
+
+  /** The peer of the last checkpoint, or else the leader; empty until the download is requested. */
+  Optional<PeerId> sourcePeer() {
+    return request.map(it -> source.map(opened -> opened.manifest().peer()).orElse(it.leader()));
+  }
+
   /** The reason of a failure that has outlasted the shortest timeout. */
   private Optional<String> problem() {
     return failure

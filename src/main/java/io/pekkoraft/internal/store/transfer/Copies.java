@@ -34,6 +34,13 @@ public final class Copies implements Job {
   /** For the peers, which can't wait for an answer. Only this job writes it. */
   private final Map<String, CopyProgress> published = new ConcurrentHashMap<>();
 
+  /**
+   * The sources at which copies have stalled, the latest one last. Their copies get a free turn
+   * last. Otherwise each copy from one unreachable node would keep the turn until it stalls too,
+   * while a group may have no quorum without a copy from another node.
+   */
+  private final List<PeerId> stalledSources = new ArrayList<>();
+
   private boolean hasStarted;
 
   Copies(CheckpointDownload.Setup setup) {
@@ -103,7 +110,7 @@ public final class Copies implements Job {
       hasStarted = true;
     }
     var wishes = new ArrayList<Next>();
-    for (var name : List.copyOf(copies.keySet())) {
+    for (var name : namesInOrderOfTurns()) {
       var copy = copies.get(name);
       var next = copy.step(copies.values().stream().noneMatch(it -> it != copy && it.isBusy()));
       if (next.equals(Next.END)) {
@@ -115,6 +122,23 @@ public final class Copies implements Job {
       }
     }
     return wishes.stream().min(Comparator.comparing(Copies::urgency)).orElse(Next.IDLE);
+  }
+
+  private List<String> namesInOrderOfTurns() {
+    if (copies.isEmpty()) {
+      stalledSources.clear();
+    }
+    for (var copy : copies.values()) {
+      if (copy.isStalled()) {
+        stalledSources.remove(copy.sourcePeer().orElseThrow());
+        stalledSources.add(copy.sourcePeer().orElseThrow());
+      }
+    }
+    return copies.keySet().stream()
+        .sorted(
+            Comparator.comparing(
+                name -> copies.get(name).sourcePeer().map(stalledSources::indexOf).orElse(-1)))
+        .toList();
   }
 
   /** While one copy waits for a reply, the requests of their peers wake the others. */

@@ -451,6 +451,25 @@ class CopyTest {
   }
 
   @Test
+  @DisplayName("after a copy has stalled, a copy from another source gets the turn first")
+  void turnPassesToOtherSource() {
+    new LogReplay(rig.second.store, "i", rig.second.peer, CopyRig.ID, List.of(rig.put(1, 10)));
+    new LogReplay(rig.receiver.store, "h", rig.receiver.peer, CopyRig.ID, List.of());
+    new LogReplay(rig.receiver.store, "i", rig.receiver.peer, CopyRig.ID, List.of());
+    var fromSameSource = rig.receiver.store.replica("h", rig.receiver.peer);
+    var fromOtherSource = rig.receiver.store.replica("i", rig.receiver.peer);
+    rig.hasTimeouts = true;
+    rig.first.swallowsRequests = true;
+    rig.step();
+    rig.receiver.copies.request(fromSameSource, rig.first.peer, 1);
+    rig.receiver.copies.request(fromOtherSource, rig.second.peer, 1);
+
+    rig.stepUntil(() -> fromOtherSource.stored().lastBatch() == 1);
+
+    assertThat(rig.time()).isBetween(DownloadTimeout.MIN, DownloadTimeout.MIN.plusSeconds(1));
+  }
+
+  @Test
   @DisplayName("an abandoned copy leaves nothing behind on any node, also after their restarts")
   void abandoned() {
     rig.copyHalf();
