@@ -71,6 +71,19 @@ final class RecoveryMutants {
                 ".orElseThrow(), BY_DATA))",
                 ".orElseThrow(), BY_DATA.reversed()))")),
         mutant(
+            "a second recovery overlooks the replicas that the first one has stopped",
+            SERVICE,
+            Story.FOUNDER_IS_LOST,
+            edit(OPERATIONS, "lost.contains(generation.getValue().founder())", "false")),
+        mutant(
+            "empty seed nodes create a second store although a remaining node contacts them",
+            SERVICE,
+            Story.ALL_SEEDS_ARE_EMPTIED,
+            edit(
+                PLACEMENT + "node/PlacementActor.java",
+                "gossip.storingStranger().isPresent()",
+                "false")),
+        mutant(
             "a recovered machine group uses the indexes of its lost entries again",
             RISING,
             Story.LAGGING_SURVIVOR,

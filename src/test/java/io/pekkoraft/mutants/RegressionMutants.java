@@ -93,6 +93,11 @@ final class RegressionMutants {
                 "remaining.plus(DownloadTimeout.RETRY_INTERVAL)",
                 "ReplyTimeout.MIN")),
         mutant(
+            "the turn of a stalled copy passes to another copy from the same source",
+            PROMPT_COPY,
+            Story.TURN_OF_OTHER_SOURCE,
+            edit("internal/store/transfer/Copies.java", "copy.isStalled()", "false")),
+        mutant(
             "each lost request doubles the timeout of a copy",
             PROMPT_COPY,
             Story.COPY_TIMEOUTS,

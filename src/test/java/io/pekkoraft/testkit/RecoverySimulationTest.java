@@ -37,6 +37,18 @@ class RecoverySimulationTest {
   }
 
   @Test
+  @DisplayName("a second recovery continues from an outdated replica if the founder is lost")
+  void founderIsLost() {
+    RecoveryStories.founderIsLost(1);
+  }
+
+  @Test
+  @DisplayName("empty seed nodes create no second store beside a node that still has its data")
+  void allSeedsAreEmptied() {
+    RecoveryStories.allSeedsAreEmptied(1);
+  }
+
+  @Test
   @DisplayName("nodes that a recovery has given up are refused when they return")
   void lostNodesReturn() {
     RecoveryStories.lostNodesReturn(1);

@@ -190,24 +190,75 @@ public final class RecoveryStories {
         5,
         1,
         operator -> {
-          var hosts = operator.hosts;
-          hosts.repeat(
-              "each host has a replica",
-              () -> hosts.host(1).operate(it -> it.setReplicas(5)),
-              () -> hosts.table().replicas() == 5);
-          hosts.awaitNoProblem();
-          hosts.partition(List.of(hosts.host(1)));
-          hosts.runFor(Duration.ofSeconds(3));
-          var victims = hosts.all().subList(2, 5);
-          victims.forEach(Host::losePower);
-          operator.giveUp(victims, /* areEmptied= */ false);
-          hosts.network().heal();
-          hosts.runFor(Duration.ofSeconds(20));
-          var proposal = operator.plan(hosts.host(1), Set.of("n3", "n4", "n5")).orElseThrow();
+          var proposal = planWithUnequalSurvivors(operator);
           assertThat(proposal.plan().groups())
               .filteredOn(it -> it.name().equals(Placement.groupName(0)))
               .extracting(RecoveryPlan.Group::node)
               .containsExactly("n2");
+          operator.followGuide();
+        });
+  }
+
+  private static RecoveryOperator.Proposal planWithUnequalSurvivors(RecoveryOperator operator) {
+    var hosts = operator.hosts;
+    hosts.repeat(
+        "each host has a replica",
+        () -> hosts.host(1).operate(it -> it.setReplicas(5)),
+        () -> hosts.table().replicas() == 5);
+    hosts.awaitNoProblem();
+    hosts.partition(List.of(hosts.host(1)));
+    hosts.runFor(Duration.ofSeconds(3));
+    var victims = hosts.all().subList(2, 5);
+    victims.forEach(Host::losePower);
+    operator.giveUp(victims, /* areEmptied= */ false);
+    hosts.network().heal();
+    hosts.runFor(Duration.ofSeconds(20));
+    return operator.plan(hosts.host(1), Set.of("n3", "n4", "n5")).orElseThrow();
+  }
+
+  /**
+   * A recovery chooses the replicas of n2, which is destroyed before it has founded the new groups.
+   * The second recovery must continue from the outdated replicas of n1, which no longer run.
+   */
+  public static void founderIsLost(long seed) {
+    RecoveryOperator.run(
+        seed,
+        5,
+        1,
+        operator -> {
+          var hosts = operator.hosts;
+          var server = hosts.host(1);
+          assertThat(operator.confirm(server, planWithUnequalSurvivors(operator))).isTrue();
+          hosts.host(2).losePower();
+          operator.giveUp(List.of(hosts.host(2)), /* areEmptied= */ false);
+          hosts.runFor(Duration.ofSeconds(20));
+
+          var plan = operator.plan(server, Set.of("n2")).orElseThrow().plan();
+
+          assertThat(plan.groups())
+              .filteredOn(it -> it.last().isPresent())
+              .extracting(RecoveryPlan.Group::name)
+              .as("the groups that keep their data")
+              .contains(Placement.groupName(0), RecoveryOracle.MACHINE_GROUP);
+          operator.followGuide();
+        });
+  }
+
+  /** All seed nodes return with empty disks. They must not create a second store beside n4. */
+  public static void allSeedsAreEmptied(long seed) {
+    RecoveryOperator.run(
+        seed,
+        4,
+        3,
+        operator -> {
+          var hosts = operator.hosts;
+          var id = hosts.table().id();
+          operator.giveUp(hosts.all().subList(0, 3), /* areEmptied= */ true);
+          hosts.runFor(Duration.ofSeconds(30));
+
+          assertThat(hosts.all().stream().flatMap(it -> it.table().stream()).map(it -> it.id()))
+              .as("the ids of the placement tables")
+              .containsOnly(id);
           operator.followGuide();
         });
   }

@@ -147,10 +147,18 @@ public final class ClusterPlacement implements Placement {
             RaftDispatchers.BLOCKING);
     var lastWrites = new LastWrites(system, node, setup.timeOf());
     lastWrites.serve();
+    var outdatedReplicas = new OutdatedReplicas(system, node, knownPlacement, groups);
+    outdatedReplicas.serve();
     operations =
         Optional.of(
             new PlacementOperations(
-                system, knownPlacement, groups, lastWrites, actor, setup.replicas()));
+                system,
+                knownPlacement,
+                groups,
+                lastWrites,
+                outdatedReplicas,
+                actor,
+                setup.replicas()));
   }
 
   @Override

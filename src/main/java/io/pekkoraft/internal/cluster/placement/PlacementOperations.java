@@ -43,6 +43,7 @@ public final class PlacementOperations {
   private final KnownPlacement knownPlacement;
   private final GroupClients groups;
   private final LastWrites lastWrites;
+  private final OutdatedReplicas outdatedReplicas;
   private final PlacementGroup placementGroup;
   private final ActorRef<PlacementActor.Message> actor;
   private final int configuredReplicas;
@@ -52,12 +53,14 @@ public final class PlacementOperations {
       KnownPlacement knownPlacement,
       GroupClients groups,
       LastWrites lastWrites,
+      OutdatedReplicas outdatedReplicas,
       ActorRef<PlacementActor.Message> actor,
       int configuredReplicas) {
     this.system = system;
     this.knownPlacement = knownPlacement;
     this.groups = groups;
     this.lastWrites = lastWrites;
+    this.outdatedReplicas = outdatedReplicas;
     this.placementGroup = new PlacementGroup(groups);
     this.actor = actor;
     this.configuredReplicas = configuredReplicas;
@@ -304,7 +307,8 @@ public final class PlacementOperations {
   }
 
   public RecoveryOperations recovery() {
-    return new RecoveryOperations(knownPlacement, groups, lastWrites, this::applyLocally);
+    return new RecoveryOperations(
+        knownPlacement, groups, lastWrites, outdatedReplicas, this::applyLocally);
   }
 
   Upgrade upgrade() {

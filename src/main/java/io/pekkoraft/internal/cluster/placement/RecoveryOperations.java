@@ -39,6 +39,7 @@ public final class RecoveryOperations {
   private final KnownPlacement known;
   private final GroupClients groups;
   private final LastWrites lastWrites;
+  private final OutdatedReplicas outdatedReplicas;
   private final PlacementGroup placementGroup;
   private final Function<PlacementTable, CompletionStage<Done>> applyLocally;
 
@@ -46,10 +47,12 @@ public final class RecoveryOperations {
       KnownPlacement known,
       GroupClients groups,
       LastWrites lastWrites,
+      OutdatedReplicas outdatedReplicas,
       Function<PlacementTable, CompletionStage<Done>> applyLocally) {
     this.known = known;
     this.groups = groups;
     this.lastWrites = lastWrites;
+    this.outdatedReplicas = outdatedReplicas;
     this.placementGroup = new PlacementGroup(groups);
     this.applyLocally = applyLocally;
   }
@@ -179,8 +182,32 @@ public final class RecoveryOperations {
                 asked.add(
                     groups.of(group).admin().status().thenAccept(all -> statuses.put(group, all)));
               }
-              return Stages.all(asked).thenApply(all -> new QuorumRecovery(table, lost, statuses));
+              return Stages.all(asked)
+                  .thenCompose(all -> findOutdatedReplicas(table, lost))
+                  .thenApply(outdated -> new QuorumRecovery(table, lost, statuses, outdated));
             });
+  }
+
+  /** Asks all remaining nodes about each group that has lost the founder of its last recovery. */
+  private CompletionStage<Map<String, Map<PeerId, RaftStatus>>> findOutdatedReplicas(
+      PlacementTable table, Set<Integer> lost) {
+    var remaining = table.dataDirs().keySet().stream().filter(it -> !lost.contains(it)).toList();
+    var outdated = new HashMap<String, Map<PeerId, RaftStatus>>();
+    var asked = new ArrayList<CompletionStage<Void>>();
+    for (var generation : table.recoveries().generations().entrySet()) {
+      var group = generation.getKey();
+      if (lost.contains(generation.getValue().founder()) && !table.isForming(group)) {
+        var ofGroup = new ConcurrentHashMap<PeerId, RaftStatus>();
+        outdated.put(group, ofGroup);
+        for (var dataDir : remaining) {
+          asked.add(
+              outdatedReplicas
+                  .of(table, group, dataDir)
+                  .thenAccept(found -> found.ifPresent(it -> ofGroup.put(it.id(), it))));
+        }
+      }
+    }
+    return Stages.all(asked).thenApply(all -> outdated);
   }
 
   /**

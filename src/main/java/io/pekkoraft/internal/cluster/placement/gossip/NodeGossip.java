@@ -49,6 +49,7 @@ public final class NodeGossip {
   private NodeReport self;
   private Optional<PlacementTable> table = Optional.empty();
   private long sequence;
+  private Optional<Address> storingStranger = Optional.empty();
 
   /**
    * @param sequence increases with each change of the sender's report
@@ -134,20 +135,27 @@ public final class NodeGossip {
    */
   public Optional<PlacementTable> receive(Received received, Set<Address> contacts, long now) {
     var gossip = (Gossip) codec.decode(Bytes.wrap(received.content()));
+    var report = gossip.report();
     var sender =
-        Optional.of(gossip.report())
-            .filter(
-                report ->
-                    report.table().hasSameId(self.table()) || contacts.contains(report.address()))
-            .filter(report -> !report.address().equals(self.address()));
-    sender.ifPresent(
-        report ->
-            reports.merge(
-                report.address(),
-                new LastReport(report, gossip.sequence(), now),
-                NodeGossip::later));
+        Optional.of(report)
+            .filter(it -> it.table().hasSameId(self.table()) || contacts.contains(it.address()))
+            .filter(it -> !it.address().equals(self.address()));
+    if (sender.isPresent()) {
+      reports.merge(
+          report.address(), new LastReport(report, gossip.sequence(), now), NodeGossip::later);
+    } else if (report.dataDir().isPresent() && report.table().version() > 0) {
+      storingStranger = Optional.of(report.address());
+    }
     received.reply().ifPresent(reply -> reply.complete(StatusReply.success(gossipFor(sender))));
-    return sender.flatMap(report -> gossip.table());
+    return sender.flatMap(it -> gossip.table());
+  }
+
+  /**
+   * The last stranger with the data of a cluster that has contacted this process. It is never
+   * forgotten, because a node that has lost its quorum shuts down, and may take long to restart.
+   */
+  public Optional<Address> storingStranger() {
+    return storingStranger;
   }
 
   private static LastReport later(LastReport known, LastReport next) {

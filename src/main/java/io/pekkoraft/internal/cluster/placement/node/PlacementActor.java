@@ -521,7 +521,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   private void createFirstTable(FirstTable first) {
-    if (first.isDue()) {
+    if (first.isDue() && gossip.storingStranger().isPresent()) {
+      reportExistingCluster(gossip.storingStranger().get());
+    } else if (first.isDue()) {
       var id = setup.ownDataDir().orElseThrow().id() + "-" + Long.toHexString(node.uid());
       adopt(
           PlacementRules.firstTable(id, first.dataDirs(), setup.groupCount(), setup.replicas())
@@ -529,6 +531,23 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     } else {
       reportWaiting(first.describeWait());
     }
+  }
+
+  /**
+   * If all seed nodes have lost their disks, they can't tell that from a first start, except that
+   * the remaining nodes keep contacting them. This node does not take the table of such a stranger,
+   * which may also belong to an unrelated cluster that once used this address.
+   */
+  private void reportExistingCluster(Address stranger) {
+    var reason =
+        "This node creates no new, empty cluster, because "
+            + stranger
+            + " has the data of an existing cluster, and has looked for one of its nodes at this"
+            + " address. To join that cluster, add that node to the seed nodes of this node; see"
+            + " docs/operations/lost-quorum.md. To start an empty cluster, stop that node, or use"
+            + " other addresses. In both cases, restart this node.";
+    known.setProblem(Optional.of(Problem.notReady(reason)));
+    log.log(Topic.DATA_DIR_STATE, Level.WARN, reason);
   }
 
   /** Saves and uses a table, unless this node has a better one. Returns whether it has done so. */

@@ -23,9 +23,14 @@ import java.util.stream.Collectors;
  *
  * @param lost the numbers of the data directories that never return
  * @param statuses the statuses of the peers that answer, by group
+ * @param outdated the stopped replicas from before an earlier recovery whose founder is lost, by
+ *     group. Their statuses show only where their logs end, and whether they have lost data
  */
 public record QuorumRecovery(
-    PlacementTable table, SortedSet<Integer> lost, Map<String, Map<PeerId, RaftStatus>> statuses) {
+    PlacementTable table,
+    SortedSet<Integer> lost,
+    Map<String, Map<PeerId, RaftStatus>> statuses,
+    Map<String, Map<PeerId, RaftStatus>> outdated) {
   /** Prefers a replica that has a state, then the most up-to-date log (§5.4.1). */
   private static final Comparator<RaftStatus> BY_DATA =
       Comparator.comparing(QuorumRecovery::hasState)
@@ -59,7 +64,25 @@ public record QuorumRecovery(
    */
   private boolean mayWait(String group) {
     return table.isMachineGroup(group)
-        && remaining(group).stream().anyMatch(dataDir -> status(group, dataDir).isEmpty());
+        && remaining(group).stream().anyMatch(dataDir -> isSilent(group, dataDir));
+  }
+
+  /** Whether nothing is known about the data of a replica. */
+  private boolean isSilent(String group, int dataDir) {
+    return status(group, dataDir).isEmpty() && outdatedReplica(group, dataDir).isEmpty();
+  }
+
+  private Optional<RaftStatus> outdatedReplica(String group, int dataDir) {
+    return Optional.ofNullable(
+        outdated.getOrDefault(group, Map.of()).get(PlacementTable.peerOn(dataDir)));
+  }
+
+  /**
+   * The data from which a group could continue on a data directory. Each recovery raises the terms,
+   * so a replica of the current group ranks above the outdated ones once it has a state.
+   */
+  private Optional<RaftStatus> survivor(String group, int dataDir) {
+    return replica(group, dataDir).or(() -> outdatedReplica(group, dataDir));
   }
 
   private List<Integer> remaining(String group) {
@@ -127,7 +150,7 @@ public record QuorumRecovery(
 
   private Choice choose(String group) {
     for (var dataDir : remaining(group)) {
-      if (status(group, dataDir).isEmpty()) {
+      if (isSilent(group, dataDir)) {
         throw new IllegalStateException(
             "The replica of "
                 + group
@@ -138,9 +161,9 @@ public record QuorumRecovery(
       }
     }
     var founder =
-        remaining(group).stream()
-            .filter(dataDir -> replica(group, dataDir).isPresent())
-            .max(Comparator.comparing(dataDir -> replica(group, dataDir).orElseThrow(), BY_DATA))
+        table.dataDirs().keySet().stream()
+            .filter(dataDir -> !lost.contains(dataDir) && survivor(group, dataDir).isPresent())
+            .max(Comparator.comparing(dataDir -> survivor(group, dataDir).orElseThrow(), BY_DATA))
             .or(
                 () ->
                     table.dataDirs().keySet().stream()
@@ -148,7 +171,7 @@ public record QuorumRecovery(
                         .findFirst())
             .orElseThrow(
                 () -> new IllegalStateException("No data directory is left. Restore a backup."));
-    return new Choice(group, founder, replica(group, founder));
+    return new Choice(group, founder, survivor(group, founder));
   }
 
   /**

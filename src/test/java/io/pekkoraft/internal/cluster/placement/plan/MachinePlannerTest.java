@@ -143,7 +143,7 @@ class MachinePlannerTest {
             .withGroup("m", new TreeSet<>(Set.of(1, 2, 3)))
             .withGroup("events-0", new TreeSet<>(Set.of(1, 2)));
     return new QuorumRecovery(
-        table, new TreeSet<>(Set.of(lost)), Map.of("m", Map.of(), "events-0", Map.of()));
+        table, new TreeSet<>(Set.of(lost)), Map.of("m", Map.of(), "events-0", Map.of()), Map.of());
   }
 
   @Test

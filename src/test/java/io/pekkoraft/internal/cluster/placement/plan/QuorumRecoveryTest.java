@@ -48,11 +48,23 @@ class QuorumRecoveryTest {
   }
 
   private static QuorumRecovery after(Set<Integer> lost, RaftStatus... replicas) {
-    return new QuorumRecovery(
-        TABLE,
-        new TreeSet<>(lost),
-        Map.of(
-            "g", Stream.of(replicas).collect(Collectors.toMap(RaftStatus::id, status -> status))));
+    return new QuorumRecovery(TABLE, new TreeSet<>(lost), byGroup(replicas), Map.of());
+  }
+
+  private static Map<String, Map<PeerId, RaftStatus>> byGroup(RaftStatus... replicas) {
+    return Map.of(
+        "g", Stream.of(replicas).collect(Collectors.toMap(RaftStatus::id, status -> status)));
+  }
+
+  @Test
+  @DisplayName("the best outdated replica replaces a lost founder, even as the target of a move")
+  void lostFounder() {
+    var table = TABLE.withMoves(List.of(new Move("g", 2, 4)));
+    var outdated = byGroup(replica(4, 5), replica(5, 7));
+
+    var recovery = new QuorumRecovery(table, new TreeSet<>(Set.of(1, 2, 3)), byGroup(), outdated);
+
+    assertThat(recovery.choices()).containsExactly(new Choice("g", 5, Optional.of(replica(5, 7))));
   }
 
   @Test

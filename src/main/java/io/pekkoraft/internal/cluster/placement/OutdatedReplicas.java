@@ -1,0 +1,108 @@
+package io.pekkoraft.internal.cluster.placement;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
+import io.pekkoraft.internal.cluster.placement.node.KnownPlacement;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.values.RaftStatusValue;
+import io.pekkoraft.internal.core.group.PeerStorage;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * Finds the replicas that an earlier recovery has not chosen. Their nodes keep them until the
+ * recovered group has a leader, but do not run them, so they report no status. If the chosen
+ * founder is lost before that, these replicas are the last copies of the data, and the next
+ * recovery must continue from one of them. This service therefore reads their journals.
+ */
+record OutdatedReplicas(
+    ActorSystem<?> system, RaftNode node, KnownPlacement known, GroupClients groups) {
+  private static final String SERVICE = "raft-outdated-replica/1";
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * A request is the text {@code group/dataDir/groupId}, with the group's current id. The reply is
+   * {@code term/index/isComplete} for the end of an outdated log, and otherwise empty.
+   */
+  void serve() {
+    node.serve(SERVICE, (content, timeout) -> answer(content));
+  }
+
+  private CompletionStage<StatusReply<byte[]>> answer(byte[] request) {
+    var fields = new String(request, UTF_8).split("/");
+    var group = fields[0];
+    var peer = PlacementTable.peerOn(Integer.parseInt(fields[1]));
+    var currentId = Long.parseLong(fields[2]);
+    return PeerStorage.edit(system, group, peer, groups.settingsOf(group), unchanged -> List.of())
+        .thenApply(journal -> isOutdated(journal, currentId) ? describe(journal) : "")
+        .thenApply(text -> StatusReply.success(text.getBytes(UTF_8)));
+  }
+
+  private static boolean isOutdated(Recovered journal, long currentId) {
+    return journal.identity().filter(it -> it.group().value() != currentId).isPresent();
+  }
+
+  private static String describe(Recovered journal) {
+    var log = new RaftLog(journal.base(), journal.entries());
+    var last = log.at(log.lastIndex());
+    return last.term().value() + "/" + last.index().value() + "/" + journal.isComplete();
+  }
+
+  /**
+   * The end of the log of an outdated replica; empty if the data directory has no such replica.
+   * Fails if its node does not answer.
+   *
+   * @param group a group that has been recovered before
+   */
+  CompletionStage<Optional<RaftStatus>> of(PlacementTable table, String group, int dataDir) {
+    var currentId = table.recoveries().generations().get(group).groupId();
+    var request = (group + "/" + dataDir + "/" + currentId).getBytes(UTF_8);
+    return CompletableFuture.completedStage(known.ownerOf(PlacementTable.peerOn(dataDir)))
+        .thenApply(
+            owner -> owner.orElseThrow(() -> new IllegalStateException("no connection")).address())
+        .thenCompose(
+            at ->
+                at.equals(node.address())
+                    ? answer(request)
+                    : node.call(at, SERVICE, request, TIMEOUT))
+        .thenApply(reply -> parse(new String(reply.getValue(), UTF_8), group, dataDir))
+        .exceptionally(
+            failure -> {
+              throw new IllegalStateException(
+                  "Node "
+                      + table.dataDirs().get(dataDir).node()
+                      + " may still have a replica of "
+                      + group
+                      + " from before the last recovery, but does not answer ("
+                      + Causes.reasonOf(failure)
+                      + "). Nothing was changed. Try again, or stop that node and name it as"
+                      + " lost.");
+            });
+  }
+
+  private static Optional<RaftStatus> parse(String reply, String group, int dataDir) {
+    if (reply.isEmpty()) {
+      return Optional.empty();
+    }
+    var fields = reply.split("/");
+    var isComplete = Boolean.parseBoolean(fields[2]);
+    return Optional.of(
+        RaftStatusValue.recovering(PlacementTable.peerOn(dataDir), group)
+            .withLastTerm(Term.of(Long.parseLong(fields[0])))
+            .withLastIndex(LogIndex.of(Long.parseLong(fields[1])))
+            .withDataLoss(isComplete ? Optional.empty() : Optional.of("its log is incomplete")));
+  }
+}
