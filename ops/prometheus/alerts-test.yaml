@@ -212,6 +212,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftRestoreDrillMissing", job="shop"}', value: 1}
 
+  - name: the last restore drill ran on a machine whose clock was a year ahead
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_archive_drill_time_seconds{job="shop", instance="n1"}'
+        values: 31536000+0x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="RaftRestoreDrillOld"}', value: 1}
+
   - name: restore drills stop
     interval: 1m
     input_series:

@@ -84,11 +84,12 @@ groups:
           runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#a-restore-drill-has-failed
       - alert: RaftRestoreDrillOld
         # Adapt the age to the schedule of `pekko-raft backup verify --restore`.
-        expr: time() - max by (job) (pekko_raft_archive_drill_time_seconds) > 8 * 86400
+        # A time in the future counts too, or a wrong clock of the last drill would silence this alert.
+        expr: abs(time() - max by (job) (pekko_raft_archive_drill_time_seconds)) > 8 * 86400
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The last restore drill is {{ $value | humanizeDuration }} old."
+          summary: "The last restore drill is {{ $value | humanizeDuration }} old, or its machine had a wrong clock."
           runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
       - alert: RaftRestoreDrillMissing
         # The cluster has an archive, but no drill has ever run. A daily schedule gets time for its first run.
