@@ -80,7 +80,9 @@ final class ExportCommand extends CtlCommand.Subcommand {
   @Option(
       names = "--after",
       paramLabel = "OFFSET",
-      description = "Only later events and states. Pass 0, or `next` of the last export's header.")
+      description =
+          "Only later events and states. Pass 0, and from then on `next` of the last header. After"
+              + " an export without --after, some events may repeat.")
   private Optional<Long> after = Optional.empty();
 
   @Option(

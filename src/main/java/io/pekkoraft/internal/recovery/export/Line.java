@@ -44,7 +44,8 @@ public sealed interface Line {
 
   /**
    * @param offset of the last write in the export
-   * @param next no later write gets an offset up to this one, so the next export may begin after it
+   * @param next no later write gets an offset up to this one, so the next export may begin after
+   *     it. Only an incremental export leaves out the events above it
    * @param partial empty for a full export
    * @param gaps empty for a partial export
    */
