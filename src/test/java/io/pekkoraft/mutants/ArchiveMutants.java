@@ -173,6 +173,11 @@ final class ArchiveMutants {
             Story.DRILL,
             in("ScratchRestore", "Exporter.readAll(handle, share -> advance(0));", "")),
         mutant(
+            "an interrupted drill stores its result",
+            DRILL,
+            Story.DRILL,
+            in("ScratchRestore", "advance(0);\n    store(report", "store(report")),
+        mutant(
             "a failed drill requests no base backup",
             DRILL,
             Story.DRILL,

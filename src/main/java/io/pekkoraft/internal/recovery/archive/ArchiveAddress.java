@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param location an absolute path on the node, or an address in S3
  * @param clusterId tells this cluster's archive from another at the same path on another machine;
- *     empty if the node has not read its archive yet
+ *     empty if the node has not read its archive yet, or if the cluster may not write to it
  */
 public record ArchiveAddress(
     String location, @JsonFormat(shape = JsonFormat.Shape.STRING) Optional<Long> clusterId) {
@@ -26,6 +26,23 @@ public record ArchiveAddress(
           "belongs to another cluster than the node that answers, whose archive is ["
               + location
               + "] on that node. Name the right archive with --archive.");
+    }
+    return planner;
+  }
+
+  /**
+   * Like {@link #plannerOf}, for a command that takes an entity from the archive as this cluster's.
+   *
+   * <p>A node has no {@link #clusterId} precisely when its location belongs to another cluster, as
+   * with a staging system that was given the location of production. So that case is rejected too.
+   */
+  public RestorePlanner plannerOfOwn(Archive archive) {
+    var planner = plannerOf(archive);
+    if (clusterId.isEmpty()) {
+      throw archive.refused(
+          "may belong to another cluster, because the node that answers has not confirmed an"
+              + " archive as its own. Repeat the command when the archive's line in `pekko-raft ctl"
+              + " status` shows a restorable instant.");
     }
     return planner;
   }

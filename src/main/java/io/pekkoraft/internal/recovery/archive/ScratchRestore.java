@@ -10,6 +10,7 @@ import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.Scratch;
 import io.pekkoraft.internal.recovery.backup.StagedGroups;
 import io.pekkoraft.internal.recovery.export.Exporter;
+import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.replica.StoreException;
@@ -107,6 +108,7 @@ public final class ScratchRestore {
    * @throws BackupException with the reason {@code DAMAGED} if the drill has failed
    */
   public Instant drill(Archive archive, InstantSource clock) {
+    requireUserOfNodes(archive);
     var damage = new ArrayList<Damage>();
     var planner = archive.planner().reportingTo(damage::add);
     var end = planner.catalog().end();
@@ -118,6 +120,8 @@ public final class ScratchRestore {
             clock.instant().truncatedTo(ChronoUnit.MILLIS),
             failure.map(BackupException::getMessage),
             damage.stream().findFirst());
+    // An interrupted command deletes its scratch directory, and the missing files look like damage.
+    advance(0);
     store(report, archive);
     if (failure.isPresent()) {
       throw new BackupException(
@@ -127,6 +131,22 @@ public final class ScratchRestore {
               + failure.map(Throwable::getCause).map(it -> " " + Causes.reasonOf(it)).orElse(""));
     }
     return planner.to(RestorePoint.newest()).time();
+  }
+
+  /**
+   * Only its owner can read a file of the archive. If root's cron job stored a report, the nodes
+   * could not read it, and their own user could not store any further report.
+   */
+  private static void requireUserOfNodes(Archive archive) {
+    if (archive.store() instanceof DirectoryStore directory) {
+      var owner = directory.ownerUnlessThisUser(Archive.MARKERS);
+      if (owner.isPresent()) {
+        throw archive.refused(
+            "belongs to the user "
+                + owner.get()
+                + ", who could not read the result of this drill. Run the command as that user.");
+      }
+    }
   }
 
   private static void store(DrillReport report, Archive archive) {

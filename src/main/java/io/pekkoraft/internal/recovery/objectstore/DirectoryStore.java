@@ -174,6 +174,27 @@ public record DirectoryStore(Path root) implements ObjectStore {
     return Stream.ofNullable(root.toFile().list()).flatMap(Stream::of).anyMatch(name);
   }
 
+  /**
+   * The owner of an entry, if the files that this process creates here get another owner. Empty if
+   * the entry is missing, or this process can't write here. The method creates a file to find out,
+   * because a network file system may map the users.
+   */
+  public Optional<String> ownerUnlessThisUser(String name) {
+    try {
+      var owner = Files.getOwner(root.resolve(name));
+      var probe = Files.createTempFile(root, "owner.", ".new");
+      try {
+        return owner.equals(Files.getOwner(probe))
+            ? Optional.empty()
+            : Optional.of(owner.getName());
+      } finally {
+        Files.deleteIfExists(probe);
+      }
+    } catch (IOException | UnsupportedOperationException unknown) {
+      return Optional.empty();
+    }
+  }
+
   /** Whether one of the two directories contains the other. */
   public boolean overlaps(String directory) {
     var own = root.toAbsolutePath().normalize();

@@ -2,19 +2,29 @@ package io.pekkoraft.internal.recovery.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.pekkoraft.internal.recovery.backup.Scratch;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.replica.Mutations;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class DrillTest extends ArchiveFixture {
   DrillTest() {
@@ -102,6 +112,62 @@ class DrillTest extends ArchiveFixture {
     assertThat(cluster.drill()).isEmpty();
     cluster.catchUp();
     assertThat(shownFailure()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("an interrupted drill records no failure, since its own files may have been deleted")
+  void interrupted() {
+    dropEventsFromBases();
+    writeAndArchive();
+    var isInterrupted = new AtomicBoolean();
+    var restore =
+        new ScratchRestore(
+            new Scratch(cluster.disk, Path.of("/scratch"), bytes -> {}),
+            progress -> {
+              if (isInterrupted.get()) {
+                throw new CancellationException();
+              }
+            });
+    InstantSource interruptAtEnd =
+        () -> {
+          isInterrupted.set(true);
+          return cluster.now();
+        };
+
+    assertThatThrownBy(() -> restore.drill(cluster.archive, interruptAtEnd))
+        .isInstanceOf(CancellationException.class);
+
+    assertThat(DrillReport.last(cluster.archive)).isZero();
+  }
+
+  @Test
+  @DisplayName("a drill is rejected if the user of the nodes could not read its result")
+  void otherUser(@TempDir Path directory) throws IOException {
+    var markers = Files.createDirectory(directory.resolve(Archive.MARKERS));
+    var archive = Archive.at(directory.toString());
+    ThrowingCallable drill = () -> cluster.scratchRestore().drill(archive, cluster::now);
+    assertThatThrownBy(drill).hasMessageContaining("has no restorable instant");
+
+    assumeTrue(System.getProperty("user.name").equals("root"), "Only root can change an owner.");
+    Files.setAttribute(markers, "unix:uid", 10001);
+
+    assertThatThrownBy(drill).hasMessageContaining("Run the command as that user");
+    assertThat(directory.toFile().list()).containsExactly("claims");
+  }
+
+  @Test
+  @DisplayName("an entity is read only from an archive that the node has confirmed as its own")
+  void foreignArchive() {
+    writeAndArchive();
+    Function<Optional<Long>, RestorePlanner> withClusterId =
+        id -> new ArchiveAddress("/archive", id).plannerOfOwn(cluster.archive);
+    long own = catalog().clusterId();
+
+    assertThat(withClusterId.apply(Optional.of(own)).ranges()).isNotEmpty();
+    assertThatThrownBy(() -> withClusterId.apply(Optional.of(own + 1)))
+        .hasMessageContaining("belongs to another cluster");
+    assertThatThrownBy(() -> withClusterId.apply(Optional.empty()))
+        .hasMessageContaining("may belong to another cluster");
   }
 
   /** Returns an instant of the first base. Only the newest base is wrong. */
