@@ -139,6 +139,21 @@ final class StandbyMutants {
             Story.STANDBY,
             in("StandbyReplay", "isFinal || applied > segment", "isFinal")),
         mutant(
+            "a promotion takes a missing note for no erasure",
+            ERASED,
+            Story.STANDBY,
+            in("Promotion", ".or(() -> Optional.of(Long.MAX_VALUE))", "")),
+        mutant(
+            "a node carries out a decision that the archive does not confirm",
+            LOSSLESS,
+            Story.ABANDONED_PROMOTION,
+            in("Standby", "isLossless && !coordination.isConfirmationWaived()", "false")),
+        mutant(
+            "a standby discards a damaged copy that may be the last one",
+            "own: a standby keeps the last copy",
+            Story.STANDBY,
+            in("Standby", "plan.end().isEmpty() && !canLoadAgain()", "false")),
+        mutant(
             "a standby does not scrub its tables",
             DAMAGE,
             Story.STANDBY,

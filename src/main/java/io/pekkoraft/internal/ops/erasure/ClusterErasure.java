@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.ops.erasure;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.core.common.util.Causes;
@@ -184,8 +185,12 @@ public final class ClusterErasure {
             + (Causes.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
                 : Causes.reasonOf(failure));
+    var isRefused = // Waiting would not change that.
+        Causes.unwrapped(failure) instanceof BackupException known
+            && known.reason() == BackupException.Reason.REFUSED;
+    var state = isRefused ? State.ABSENT : State.ERASING;
     var lines = new ArrayList<>(report.nodes());
-    lines.add(new NodeProgress("archive", new Progress(State.ERASING, detail)));
+    lines.add(new NodeProgress("archive", new Progress(state, detail)));
     return new ErasureReport(lines);
   }
 

@@ -296,6 +296,14 @@ public final class ArchiveNode {
   }
 
   private void onNewGeneration() {
+    try {
+      OperatorNotes.ofErasures(archive).addIfNone();
+    } catch (BackupException e) {
+      LOG.warn(
+          "A planned failover rewrites the standby's files, until `pekko-raft ctl erase` has"
+              + " written a note to the archive. {}",
+          e.getMessage());
+    }
     hurryBasesUnlessFailing();
     snapshots.hurry();
   }
@@ -317,7 +325,11 @@ public final class ArchiveNode {
    * Tells the standbys, through the archive, that the nodes have just erased their deleted data.
    */
   public CompletableFuture<Void> noteErasure() {
-    return CompletableFuture.runAsync(OperatorNotes.ofErasures(archive)::add, threads);
+    if (archiver.isRefused()) {
+      return CompletableFuture.failedFuture(
+          archive.refused("is refused. See `pekko-raft ctl status`, and then repeat the erasure."));
+    }
+    return CompletableFuture.runAsync(() -> OperatorNotes.addErasure(archive), threads);
   }
 
   /**

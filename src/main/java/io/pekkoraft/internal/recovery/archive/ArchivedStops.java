@@ -277,8 +277,11 @@ public record ArchivedStops(Archive archive) {
 
   /** Leaves a trace, because a missing mount also lacks the object {@code promoted}. */
   void revokePromotion() {
-    promotion().ifPresent(id -> mark(nameOf(id, REVOKED)));
-    archive.store().delete(PROMOTED);
+    var promotion = promotion();
+    if (promotion.isPresent()) {
+      mark(nameOf(promotion.get(), REVOKED));
+      archive.store().delete(PROMOTED);
+    }
   }
 
   boolean isRevoked(String promotion) {

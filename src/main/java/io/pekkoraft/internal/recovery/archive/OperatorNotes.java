@@ -46,6 +46,37 @@ public final class OperatorNotes {
     return new OperatorNotes(archive, "reopenings/");
   }
 
+  /**
+   * Notes that {@code ctl erase} has run now. It writes two notes, because nothing would show that
+   * the newest one is lost.
+   *
+   * <p>A promotion first writes its own object, and then reads the notes. This method takes the
+   * opposite order, so either the promotion finds the note, or this method finds the promotion.
+   */
+  static void addErasure(Archive archive) {
+    var stops = new ArchivedStops(archive);
+    if (!stops.hasArchive()) {
+      throw archive.damaged("it has no segment yet, or its location is not mounted");
+    }
+    ofErasures(archive).add();
+    ofErasures(archive).add();
+    if (stops.promotion().isPresent()) {
+      throw archive.refused(
+          "shows that a standby was promoted, which may still have the data. Run `pekko-raft ctl"
+              + " erase` on the promoted cluster.");
+    }
+  }
+
+  /**
+   * Writes a first note, which stands for all erasures that have none, such as those of version
+   * 0.3.0. An archive without any note therefore proves nothing about erasures.
+   */
+  void addIfNone() {
+    if (count() == 0) {
+      add();
+    }
+  }
+
   /** Notes that the command has run now. */
   void add() {
     var end = NewestSegment.search(archive);
@@ -62,7 +93,7 @@ public final class OperatorNotes {
     return NewestSegment.lastExisting(number -> archive.has(folder + number), 0);
   }
 
-  /** Returns empty if the command has never run. */
+  /** Returns empty if the archive has no note. */
   public Optional<Note> newest() {
     return Optional.of(count()).filter(number -> number > 0).map(this::read);
   }

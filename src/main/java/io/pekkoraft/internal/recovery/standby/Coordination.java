@@ -27,6 +27,7 @@ import java.util.stream.IntStream;
  *   standby/report-N    its {@link StandbyReport}; the only object that is ever replaced
  *   standby/frozen      exists from the moment that a promotion chooses its cut
  *   standby/promotion   the {@link Decision}
+ *   standby/unconfirmed exists once --force has accepted that the archive does not confirm it
  *   standby/founder-ID  exists once the directory with this id has become part of the new cluster
  * </pre>
  *
@@ -43,6 +44,7 @@ public record Coordination(ObjectStore store) {
   private static final String PLAN = "plan";
   private static final String FROZEN = "frozen";
   private static final String PROMOTION = "promotion";
+  private static final String UNCONFIRMED = "unconfirmed";
 
   /**
    * What the nodes restore.
@@ -231,6 +233,15 @@ public record Coordination(ObjectStore store) {
 
   boolean isFrozen() {
     return store.size(FOLDER + FROZEN).isPresent();
+  }
+
+  /** Lets the nodes carry out a decision without loss, although it may have become void. */
+  void waiveConfirmation() {
+    store.create(FOLDER + UNCONFIRMED, "{}".getBytes(UTF_8));
+  }
+
+  boolean isConfirmationWaived() {
+    return store.size(FOLDER + UNCONFIRMED).isPresent();
   }
 
   Optional<Decision> decision() {

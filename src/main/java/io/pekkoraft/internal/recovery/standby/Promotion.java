@@ -282,11 +282,14 @@ public final class Promotion {
     return decision.cluster().id().equals(own.cluster().id());
   }
 
-  /** If the note can't be read, the nodes remove all deleted data from their files. */
+  /**
+   * If the note is missing or can't be read, the nodes remove all deleted data from their files.
+   */
   private Optional<Long> lastErasure() {
     return ifReadable(
             () -> OperatorNotes.ofErasures(archive).newest().map(OperatorNotes.Note::segmentAtMost))
-        .orElse(Optional.of(Long.MAX_VALUE));
+        .flatMap(note -> note)
+        .or(() -> Optional.of(Long.MAX_VALUE));
   }
 
   private void repeat() {
@@ -323,6 +326,7 @@ public final class Promotion {
                 .ifPresentOrElse(stops::promoteByForce, () -> stops.promoteByForce(plan.id()));
           }
         });
+    coordination.waiveConfirmation();
     var losses = new ArrayList<>(decision.losses());
     losses.add(loss);
     if (isOthers(claim) && !losses.contains(OTHER_STANDBY)) {

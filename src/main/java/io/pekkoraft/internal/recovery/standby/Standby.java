@@ -51,6 +51,9 @@ public final class Standby implements Job {
   private static final Duration POLL_INTERVAL_WHILE_FROZEN = Duration.ofMillis(100);
   private static final Duration ERASURE_POLL_INTERVAL = Duration.ofSeconds(10);
   private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
+  private static final String KEPT_DAMAGE =
+      "This node's copy is damaged, and can't be promoted. Its files are kept, because the archive"
+          + " can't replace them. If they are the last copy, save them. ";
 
   private final Archive archive;
   private final RestoreSource tail;
@@ -95,6 +98,9 @@ public final class Standby implements Job {
 
   /** Describes corrupt files of this node. The reports have it until their data is loaded again. */
   private Optional<String> damage = Optional.empty();
+
+  /** Whether this node keeps corrupt tables, because the archive could not replace them. */
+  private boolean keepsDamage;
 
   private enum Phase {
     /** Waits for the plan, and for the other nodes, whose zones decide which groups it gets. */
@@ -262,6 +268,13 @@ public final class Standby implements Job {
       if (!isDamage || replay == null || directory.isPrepared()) {
         throw e;
       }
+      keepsDamage = plan.end().isEmpty() && !canLoadAgain();
+      if (keepsDamage) {
+        damage = Optional.of(KEPT_DAMAGE + e.getMessage());
+        var next = failed(damage.get());
+        report();
+        return next;
+      }
       replay.discardAll();
       if (options.run().isPresent()) {
         throw e;
@@ -270,6 +283,33 @@ public final class Standby implements Job {
       report();
       return next;
     }
+  }
+
+  /** If not, this node's copy may be the last one, and most of it is still intact. */
+  private boolean canLoadAgain() {
+    try {
+      refresh();
+      return replay.canLoadAgain();
+    } catch (BackupException e) {
+      return false;
+    }
+  }
+
+  /** A damaged database can't be used at all, so this node only looks for a way to replace it. */
+  private Next awaitReplacement() {
+    isFrozen = coordination.isFrozen();
+    decision = coordination.decision();
+    if (decision.filter(it -> !it.cluster().has(directory.id())).isPresent()) {
+      return joinWithoutData(decision.get());
+    } else if (waitsForRetry()) {
+      return idle();
+    } else if (!canLoadAgain()) {
+      return failed(damage.orElseThrow());
+    }
+    keepsDamage = false;
+    replay.discardAll();
+    problem = Optional.of(onDamage("The archive can replace it now."));
+    return idle();
   }
 
   private String onDamage(String reason) {
@@ -297,6 +337,9 @@ public final class Standby implements Job {
   }
 
   private Next advance() {
+    if (keepsDamage && replay != null) {
+      return awaitReplacement();
+    }
     return switch (phase) {
       case JOINING -> join();
       case FOLLOWING -> follow();
@@ -537,7 +580,7 @@ public final class Standby implements Job {
         directory.keep(decided.state().snapshots());
       }
       verifyTables();
-      decided.takeover().ifPresent(this::requireNotAbandoned);
+      decided.takeover().ifPresent(it -> requireConfirmed(it, decided.losses().isEmpty()));
       if (!coordination.mayFound(directory.id(), directory.token())) {
         return joinWithoutData(decided);
       }
@@ -561,7 +604,23 @@ public final class Standby implements Job {
             + "].");
   }
 
-  /** An archive that can't be read stops no node, because a failover must survive its loss. */
+  /** A decision that was reported as lossless may be void by now, which only the archive shows. */
+  private void requireConfirmed(ArchivedStops.Takeover takeover, boolean isLossless) {
+    var holds = new ArchivedStops(archive).standingOf(takeover) == ArchivedStops.Standing.HOLDS;
+    if (holds) {
+      return;
+    }
+    requireNotAbandoned(takeover);
+    if (isLossless && !coordination.isConfirmationWaived()) {
+      throw new BackupException(
+          BackupException.Reason.REFUSED,
+          "This node does not finish, because the archive does not confirm that the former cluster"
+              + " is still shut out. Repair the access to the archive. If the archive is lost, run"
+              + " `pekko-raft backup promote --force`.");
+    }
+  }
+
+  /** An archive that can't be read is no objection, because a failover must survive its loss. */
   private void requireNotAbandoned(ArchivedStops.Takeover takeover) {
     if (new ArchivedStops(archive).standingOf(takeover) == ArchivedStops.Standing.VOID) {
       throw new IllegalStateException(
@@ -609,7 +668,8 @@ public final class Standby implements Job {
   }
 
   private void report() {
-    var data = Optional.ofNullable(replay).flatMap(StandbyReplay::consistent);
+    var data =
+        Optional.ofNullable(replay).flatMap(StandbyReplay::consistent).filter(it -> !keepsDamage);
     var snapshots =
         copiesSnapshots() ? directory.snapshots() : plan.end().map(ArchivedState::snapshots);
     var now = now();

@@ -243,6 +243,13 @@ final class StandbyReplay implements AutoCloseable {
     }
   }
 
+  /** Whether the archive, as of its last refresh, leads at least to the current data. */
+  boolean canLoadAgain() {
+    var end = tail.end();
+    return current.filter(it -> it.cut().offset() > end.offset()).isEmpty()
+        && tail.baseFor(end, 0, folder -> true).isPresent();
+  }
+
   /** After damage on this node's disk. */
   void discardAll() {
     discardNext();

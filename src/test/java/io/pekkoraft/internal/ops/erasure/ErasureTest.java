@@ -21,6 +21,7 @@ import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi;
 import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
@@ -38,6 +39,7 @@ import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
@@ -242,6 +244,41 @@ class ErasureTest {
             "/raft/archive/base",
             "Request for a base backup")
         .doesNotContain("/erasure");
+  }
+
+  @Test
+  @DisplayName("an erasure waits and says so while its note can't be written to the archive")
+  void unwritableArchive() throws Exception {
+    var archive = directory.resolve("archive");
+    var notes = archive.resolve("erasures");
+    var node =
+        systems.start(
+            "one",
+            SETTINGS
+                + "pekko-raft.archive { interval = 200ms, location = \"%s\" }".formatted(archive));
+    store(node, snapshot(kept));
+    awaitUntil(() -> Files.exists(notes.resolve("1"))); // The archiver writes the first note.
+    Files.move(notes, directory.resolve("moved"));
+    Files.createFile(notes);
+
+    var erasure = Node.get(node).maintenance().erasure();
+    var request = ErasureApi.ErasureRequest.ofAll();
+    await(erasure.begin(request));
+    awaitUntil(
+        () ->
+            erasure.progress(request).toCompletableFuture().join().erasing().stream()
+                .anyMatch(it -> it.progress().detail().contains("must be noted in the archive")));
+    assertThat(await(erasure.progress(request)).erasing())
+        .extracting(ErasureApi.NodeProgress::node)
+        .containsExactly("archive");
+
+    Files.delete(notes);
+    awaitUntil(() -> erasure.progress(request).toCompletableFuture().join().remaining().isEmpty());
+    assertThat(notes.resolve("2")).exists();
+
+    Files.writeString(archive.resolve("promoted"), "standby.1");
+    assertThatThrownBy(() -> await(RaftStore.get(node).erase()))
+        .hasMessageContaining("on the promoted cluster");
   }
 
   @Test

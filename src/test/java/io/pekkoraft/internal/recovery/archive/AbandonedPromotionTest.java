@@ -176,6 +176,24 @@ class AbandonedPromotionTest extends StandbyFixture {
   }
 
   @Test
+  @DisplayName("without the archive, a node carries out a lossless decision only after --force")
+  void unconfirmedDecision() {
+    var node = start(1);
+    stopCluster();
+    tryToPromote(/* isForced= */ false);
+    loseArchive();
+
+    node.work();
+    assertThat(node.hasEnded).isFalse();
+    assertThat(node.lines).anyMatch(it -> it.contains("backup promote --force"));
+
+    assertThat(tryToPromote(/* isForced= */ true).losses()).isNotEmpty();
+    cluster.pass(MINUTE);
+    node.work();
+    node.assertHas(content());
+  }
+
+  @Test
   @DisplayName("a repeated promotion shuts the former cluster out once the archive is writable")
   void lateFence() {
     start(1);

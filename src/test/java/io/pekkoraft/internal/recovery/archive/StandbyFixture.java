@@ -174,6 +174,7 @@ abstract class StandbyFixture extends ArchiveFixture {
   void firstBase() {
     writeToAllGroups();
     cluster.catchUp();
+    OperatorNotes.ofErasures(archive).addIfNone();
   }
 
   @AfterEach

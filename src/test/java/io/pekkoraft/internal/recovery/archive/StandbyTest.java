@@ -2,6 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.store.EventRequest;
@@ -236,6 +237,50 @@ class StandbyTest extends StandbyFixture {
     assertPromotesTo(content());
   }
 
+  private Node damageWithoutArchive() {
+    var node = start(1);
+    workAfterMinute();
+    damageTables(node);
+    loseArchive();
+    cluster.pass(Duration.ofMinutes(61));
+    work();
+    workAfterMinute();
+    assertKeepsDamage(node);
+    return node;
+  }
+
+  private void assertKeepsDamage(Node node) {
+    assertThat(node.files.allFiles().keySet()).anyMatch(it -> it.toString().endsWith(".sst"));
+    assertThat(standby().problems(Optional.empty())).anyMatch(it -> it.contains("are kept"));
+  }
+
+  @Test
+  @DisplayName("a node keeps a damaged copy until the archive can replace it")
+  void damageDuringOutage() {
+    damageWithoutArchive();
+
+    store.hook = () -> {};
+    workAfterMinute();
+    workAfterMinute();
+
+    assertThat(standby().nodes().get(0).problem()).isEmpty();
+    assertPromotesTo(content());
+  }
+
+  @Test
+  @DisplayName("a damaged last copy is not promoted, and is kept also after a restart")
+  void damagedLastCopy() {
+    var node = damageWithoutArchive();
+
+    node.close();
+    node.start();
+    work();
+    workAfterMinute();
+
+    assertRefused(/* isForced= */ true, "no state has a replica of each group");
+    assertKeepsDamage(node);
+  }
+
   @Test
   @DisplayName("a table that was damaged after the last scrub is not promoted")
   void damageBeforePromotion() {
@@ -336,7 +381,7 @@ class StandbyTest extends StandbyFixture {
   private void eraseSecret() {
     cluster.run(new EventRequest.DeleteEvents(ID, 1));
     cluster.catchUp();
-    OperatorNotes.ofErasures(archive).add();
+    OperatorNotes.addErasure(archive);
   }
 
   private void failOver() {
@@ -380,7 +425,7 @@ class StandbyTest extends StandbyFixture {
     var hasSecret = writeSecret();
     cluster.runFor(Duration.ofMinutes(65));
     eraseSecret();
-    store.objects.get("erasures/1")[12] ^= 1;
+    store.objects.get("erasures/3")[12] ^= 1;
 
     var node = start(1);
     assertThat(node).matches(hasSecret);
@@ -389,8 +434,54 @@ class StandbyTest extends StandbyFixture {
     assertThat(node).matches(hasSecret.negate());
   }
 
+  private void assertErasesWithout(String lostNotes) {
+    var node = start(1);
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+    eraseSecret();
+
+    assertThat(store.objects.keySet().removeIf(name -> name.startsWith(lostNotes))).isTrue();
+    failOver();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
+
   @Test
-  @DisplayName("nor does a standby that loses power after it has rewritten its files")
+  @DisplayName("nor does the loss of the newest note")
+  void newestNoteLost() {
+    assertErasesWithout("erasures/" + (OperatorNotes.ofErasures(archive).count() + 2));
+  }
+
+  @Test
+  @DisplayName("nor does an archive without any note, such as one of version 0.3.0")
+  void allNotesLost() {
+    assertErasesWithout("erasures/");
+  }
+
+  @Test
+  @DisplayName("an erasure is not confirmed after a promotion, which has not seen its note")
+  void erasureAfterDecision() {
+    start(1);
+    stopCluster();
+    tryToPromote(/* isForced= */ false);
+
+    assertThatThrownBy(() -> OperatorNotes.addErasure(archive))
+        .hasMessageContaining("on the promoted cluster");
+  }
+
+  @Test
+  @DisplayName("an erasure is not noted in an empty location, such as that of a missing volume")
+  void erasureInEmptyLocation() {
+    store.objects.clear();
+
+    assertThatThrownBy(() -> OperatorNotes.addErasure(archive)).hasMessageContaining("not mounted");
+    assertThat(store.objects).isEmpty();
+  }
+
+  @Test
+  @DisplayName(
+      "erased data stays away from a standby that loses power after it has rewritten its files")
   void erasureAndPowerCut() {
     var node = start(1);
     workAfterMinute();
