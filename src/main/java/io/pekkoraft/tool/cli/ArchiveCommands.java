@@ -237,12 +237,14 @@ final class ArchiveCommands {
               ctl.println(
                   String.format(
                       Locale.ROOT,
-                      "Entity %s is back with %s%s%s. Its sequence numbers are higher by %d.",
+                      "Entity %s is back with %s%s%s.%s",
                       name(),
                       BackupCommand.count(result.events(), "event"),
                       result.snapshot() ? " and a snapshot" : "",
                       result.state() ? " and its state" : "",
-                      result.shift())));
+                      result.shift() == 0
+                          ? ""
+                          : " Its sequence numbers are higher by " + result.shift() + ".")));
     }
   }
 }

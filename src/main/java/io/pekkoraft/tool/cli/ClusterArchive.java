@@ -9,7 +9,6 @@ import io.pekkoraft.internal.store.schema.EntityCopy;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import picocli.CommandLine.Option;
 
@@ -28,13 +27,6 @@ final class ClusterArchive {
 
   /** Runs a read, and tells the cluster of the damage that the read finds. */
   <T> T read(CtlCommand ctl, Function<RestorePlanner, T> reader) {
-    return read(ctl, ArchiveAddress::plannerOf, reader);
-  }
-
-  private <T> T read(
-      CtlCommand ctl,
-      BiFunction<ArchiveAddress, Archive, RestorePlanner> toPlanner,
-      Function<RestorePlanner, T> reader) {
     var address =
         ctl.endpoints().post("/raft/archive/address", Map.of(), ArchiveAddress.class).value();
     var place = location.orElse(address.location());
@@ -47,7 +39,7 @@ final class ClusterArchive {
               + " or name its location with --archive.");
     }
     try (var archive = Archive.at(place)) {
-      var planner = toPlanner.apply(address, archive);
+      var planner = address.plannerOf(archive);
       return reader.apply(planner.reportingTo(damage -> report(ctl, damage)));
     }
   }
@@ -70,7 +62,6 @@ final class ClusterArchive {
     var maxBytes = Runtime.getRuntime().maxMemory() / 8;
     return read(
         ctl,
-        ArchiveAddress::plannerOfOwn,
         planner ->
             scratch.use(
                 space ->

@@ -2,6 +2,7 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
@@ -273,13 +274,13 @@ final class StandbyCommands {
     }
 
     private void print(StandbyStatus status, List<String> problems) {
-      var table = new Table("NODE", "ZONE", "STATE", "GROUP NUMBERS", "AS OF", "LAG");
+      var table = new Table("NODE", "ZONE", "STATE", "GROUPS", "AS OF", "LAG");
       for (var node : status.nodes()) {
         table.row(
             node.name(),
             node.zone(),
             node.state(),
-            node.groups().stream().map(String::valueOf).collect(Collectors.joining(",")),
+            node.groups().stream().map(Placement::groupName).collect(Collectors.joining(",")),
             node.asOf(),
             node.lagSeconds().map(seconds -> seconds + " s"));
       }

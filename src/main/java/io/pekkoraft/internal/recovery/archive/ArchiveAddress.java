@@ -16,6 +16,9 @@ public record ArchiveAddress(
   /**
    * Finds the newest segment of an archive, which may be a copy of the one at {@link #location}.
    *
+   * <p>A node has no {@link #clusterId} if its location belongs to another cluster, as with a
+   * staging system that was given the location of production. So that case is rejected too.
+   *
    * @throws BackupException if it has nothing to restore, or another cluster has written it
    */
   public RestorePlanner plannerOf(Archive archive) {
@@ -27,17 +30,6 @@ public record ArchiveAddress(
               + location
               + "] on that node. Name the right archive with --archive.");
     }
-    return planner;
-  }
-
-  /**
-   * Like {@link #plannerOf}, for a command that takes an entity from the archive as this cluster's.
-   *
-   * <p>A node has no {@link #clusterId} precisely when its location belongs to another cluster, as
-   * with a staging system that was given the location of production. So that case is rejected too.
-   */
-  public RestorePlanner plannerOfOwn(Archive archive) {
-    var planner = plannerOf(archive);
     if (clusterId.isEmpty()) {
       throw archive.refused(
           "may belong to another cluster, because the node that answers has not confirmed an"

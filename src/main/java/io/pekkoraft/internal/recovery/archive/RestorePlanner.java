@@ -285,8 +285,8 @@ public final class RestorePlanner {
             + reason
             + ". "
             + (nearest.isEmpty() ? "" : "The nearest restorable instants are " + nearest + ". ")
-            + "`pekko-raft ctl --json events` shows the offset of an event, and --offset restores"
-            + " each of "
+            + "`pekko-raft ctl --json events` shows the offset of an event, and `backup restore"
+            + " --offset` restores each of "
             + offsets()
             + ". Nothing was changed.");
   }

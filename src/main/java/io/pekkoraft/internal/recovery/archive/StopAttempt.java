@@ -171,9 +171,11 @@ final class StopAttempt implements Job {
   private State giveUp(String reason) {
     var staysClosed = stop.filter(it -> !reopens(it)).isPresent();
     var message =
-        "The archive has got no final segment. "
+        "The archive has no final segment. "
             + reason
-            + (staysClosed ? " Nodes may be closed for writes." : "");
+            + (staysClosed
+                ? " Nodes may be closed for writes."
+                : " This attempt leaves no node closed.");
     LOG.info("{}", message);
     failure = Optional.of(new BackupException(BackupException.Reason.FAILED, message));
     return State.ENDING;

@@ -160,7 +160,7 @@ class DrillTest extends ArchiveFixture {
   void foreignArchive() {
     writeAndArchive();
     Function<Optional<Long>, RestorePlanner> withClusterId =
-        id -> new ArchiveAddress("/archive", id).plannerOfOwn(cluster.archive);
+        id -> new ArchiveAddress("/archive", id).plannerOf(cluster.archive);
     long own = catalog().clusterId();
 
     assertThat(withClusterId.apply(Optional.of(own)).ranges()).isNotEmpty();
