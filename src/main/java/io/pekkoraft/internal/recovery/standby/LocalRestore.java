@@ -123,7 +123,7 @@ public final class LocalRestore implements Job {
 
     this.coordination =
         new Coordination(new DirectoryStore(StandbyDirectory.coordinationIn(paths.get(0))));
-    var earlierRun = StandbyDirectory.runIn(paths.get(0));
+    var earlierRun = StandbyDirectory.runIn(paths.get(0), coordination);
     var earlier = earlierRun.flatMap(run -> coordination.plan());
     this.plan =
         earlier.orElseGet(
@@ -187,22 +187,29 @@ public final class LocalRestore implements Job {
     }
   }
 
-  /** An idle archive gains segments, but no writes, so its newest point may get a later time. */
+  /**
+   * An idle archive gains segments, but no writes, so its newest point may get a later time. The
+   * commands of a machine group do not raise the offset, so they show only in its snapshots.
+   */
   private boolean endsLike(ArchivedState earlier) {
-    var cut = selection.state().cut();
-    return cut.offset() == earlier.cut().offset()
-        && (!(point instanceof RestorePoint.AtTime) || cut.time().equals(earlier.cut().time()));
+    var state = selection.state();
+    if (state.cut().offset() != earlier.cut().offset()) {
+      return false;
+    } else if (point instanceof RestorePoint.AtTime) {
+      return state.cut().time().equals(earlier.cut().time());
+    }
+    return point instanceof RestorePoint.AtOffset || state.snapshots().equals(earlier.snapshots());
   }
 
   private void requireSameRestore(boolean condition) {
-    var offset = plan.end().orElseThrow().cut().offset();
+    var end = plan.end().orElseThrow();
     RestorePlan.require(
         condition,
         "["
             + paths.get(0)
             + "] has another unfinished restore. Repeat its command with the same directories"
-            + (offset == selection.state().cut().offset() ? "" : " and --offset " + offset)
-            + ", or empty all its directories, also the finished ones.");
+            + (endsLike(end) ? "" : " and --offset " + end.cut().offset())
+            + ". Or, if no node has run on any of them, empty them all, also the finished ones.");
   }
 
   private Standby.Options optionsOf(int index, String run) {
@@ -257,7 +264,7 @@ public final class LocalRestore implements Job {
         standbys.add(new Standby(sources.get(), coordination, optionsOf(index, plan.id()), own));
       }
     } catch (RuntimeException e) {
-      if (!standbys.isEmpty() && coordination.plan().isEmpty()) {
+      if (!standbys.isEmpty() && !isPublishing && coordination.plan().isEmpty()) {
         undo(e);
       }
       throw e instanceof BackupException known
@@ -268,8 +275,11 @@ public final class LocalRestore implements Job {
 
   private void begin() {
     hasBegun = true;
-    // An earlier run may have been killed after it had moved some files into place.
-    isPublishing |= standbys.stream().allMatch(Standby::isPrepared);
+    if (standbys.stream().allMatch(Standby::isPrepared)) {
+      // An earlier run may have moved files into place, and have deleted the coordination.
+      isPublishing = true;
+      return;
+    }
     coordination.propose(plan);
     if (selection.info().bytes() >= REHEARSAL_BYTES) {
       standbys.get(0).rehearse();

@@ -459,7 +459,10 @@ public final class Standby implements Job {
   // Following.
 
   private Next follow() {
-    replay.maintain();
+    replay.flushIfDue();
+    if (options.run().isEmpty()) {
+      replay.eraseIfDue();
+    }
     erasure.ifPresent(segment -> replay.erase(segment, /* isFinal= */ false));
     if (plan.end().isEmpty() && scrub.advance(replay.stores())) {
       verifySnapshots();
@@ -587,7 +590,7 @@ public final class Standby implements Job {
       directory.prepare(decided, replay.consistent().orElseThrow());
       return busy();
     }
-    replay.consistent().ifPresent(data -> directory.adopt(decided.cluster(), data));
+    directory.adopt(decided.cluster(), replay.consistent());
     closeReplay();
     awaitRehearsal();
     decided.takeover().ifPresent(directory::saveTakeover);

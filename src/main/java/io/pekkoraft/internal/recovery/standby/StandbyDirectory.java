@@ -62,7 +62,8 @@ final class StandbyDirectory implements AutoCloseable {
           + " directory.";
   private static final String OTHER_RESTORE =
       "has another unfinished restore, or a standby. Repeat that command with the same"
-          + " directories, or empty all its directories, also the finished ones.";
+          + " directories. Or, if no node has run on any of them, empty them all, also the finished"
+          + " ones.";
   private static final String NOT_RESUMABLE =
       "has an unfinished restore that this release can't resume. Version 0.3.0 has begun it, or"
           + " its deletion was interrupted. Empty all directories of that restore, and repeat"
@@ -178,17 +179,23 @@ final class StandbyDirectory implements AutoCloseable {
   /**
    * The unfinished run of a {@link LocalRestore} that has this as its first directory.
    *
+   * @param coordination the one in {@link #coordinationIn} this directory
    * @throws BackupException if a restore has finished the directory
    */
-  static Optional<String> runIn(Path path) {
+  static Optional<String> runIn(Path path, Coordination coordination) {
     try {
       if (!Files.isDirectory(path)) {
         return Optional.empty();
-      } else if (markIn(path).read().isPresent()) {
-        deleteStaged(path); // A crash may have interrupted this last step of the restore.
-        throw refusal(path, RESTORED);
       }
-      return noteIn(path).read().flatMap(Note::run);
+      var mark = markIn(path).read();
+      if (mark.isEmpty()) {
+        return noteIn(path).read().flatMap(Note::run);
+      } else if (Files.isDirectory(coordinationIn(path)) && coordination.plan().isPresent()) {
+        return mark; // A crash has interrupted the last cleanup, which the same command repeats.
+      }
+      // Without the plan, no command can resume. The remaining files would only block the node.
+      deleteStaged(path);
+      throw new BackupException(BackupException.Reason.REFUSED, "[" + path + "] " + RESTORED);
     } catch (IOException e) {
       throw unreadable(path, e);
     }
@@ -412,8 +419,22 @@ final class StandbyDirectory implements AutoCloseable {
         });
   }
 
-  void adopt(NewCluster cluster, StandbyData data) {
-    data.adopt(cluster, id(), result);
+  /**
+   * Moves the databases into the prepared result.
+   *
+   * @param data empty if it was found damaged after a restart
+   * @throws IllegalStateException if the result would lack its event groups
+   */
+  void adopt(NewCluster cluster, Optional<StandbyData> data) {
+    if (data.isPresent()) {
+      data.get().adopt(cluster, id(), result);
+    } else if (!cluster.eventGroupsIn(id()).isEmpty()) {
+      throw new IllegalStateException(
+          "["
+              + path
+              + "] has lost its event groups since it was prepared. Check the disk. Then empty the"
+              + " directory, and repeat the command.");
+    }
   }
 
   /**

@@ -191,12 +191,15 @@ final class StandbyReplay implements AutoCloseable {
     triedBases.clear();
   }
 
-  /** Flushes and erases, when that is due. It needs no archive. */
-  void maintain() {
+  void flushIfDue() {
     if (sinceFlush.hasPassed(FLUSH_INTERVAL)) {
       sinceFlush.restart();
-      all().forEach(StandbyData::flush);
+      flush();
     }
+  }
+
+  /** Removes deleted data whose deadline is near. It opens all databases, but needs no archive. */
+  void eraseIfDue() {
     if (next.isPresent()) {
       current.ifPresent(this::discardIfOverdue);
     }

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.ModelBackup;
 import io.pekkoraft.internal.recovery.standby.LocalRestore;
 import io.pekkoraft.internal.recovery.standby.Standby;
 import io.pekkoraft.testkit.SimulatedFiles;
@@ -135,6 +136,39 @@ class LocalRestoreTest extends StandbyFixture {
     assertOneCluster("a", "b");
   }
 
+  @Test
+  @DisplayName("only the same command completes a restore that was killed in its last cleanup")
+  void killedInLastCleanup() throws IOException {
+    killWhen(() -> isPublished("b"), "a", "b");
+    var plan = directory.resolve("a/unfinished-restore/coordination/standby/plan");
+    var saved = Files.readAllBytes(plan);
+    complete("a", "b");
+    DataDirectory.create(plan.getParent());
+    Files.write(plan, saved);
+
+    assertThatThrownBy(() -> restore("a", "c")).hasMessageContaining("another unfinished");
+    assertThat(plan).exists();
+    complete("a", "b");
+    assertOneCluster("a", "b");
+
+    DataDirectory.create(plan.getParent());
+    assertThatThrownBy(() -> restore("a", "b"))
+        .hasMessageContaining("is complete")
+        .hasMessageNotContaining("Nothing was changed");
+    assertOneCluster("a", "b");
+  }
+
+  @Test
+  @DisplayName("a prepared directory that has lost its databases is not published")
+  void preparedWithoutDatabases() {
+    var staged = directory.resolve("a/unfinished-restore");
+    killWhen(() -> Files.exists(staged.resolve("result")), "a");
+    files.delete(staged.resolve("current/note"));
+
+    assertThatThrownBy(() -> complete("a")).hasMessageContaining("has lost its event groups");
+    assertThat(isPublished("a")).isFalse();
+  }
+
   private static void cancel(BackupProgress step) {
     throw new CancellationException();
   }
@@ -173,6 +207,27 @@ class LocalRestoreTest extends StandbyFixture {
 
     assertThat(node("a").read(ModelCluster::content)).isEqualTo(content);
     assertThat(steps).extracting(BackupProgress::fraction).isSorted().endsWith(1.0);
+  }
+
+  @Test
+  @DisplayName("an interrupted restore of all writes is not resumed with outdated machine groups")
+  void machineGroupHasChanged() {
+    storeMachines();
+    writeSegment();
+    progress = LocalRestoreTest::cancel;
+    assertThatThrownBy(() -> complete("a")).hasMessageContaining("Repeat it to resume");
+    restore("a").close();
+    storeMachines();
+
+    var offset = catalog().end().offset();
+    assertThatThrownBy(() -> restore("a")).hasMessageContaining("--offset " + offset);
+    point = RestorePoint.atOffset(offset);
+    restore("a").close();
+  }
+
+  private void storeMachines() {
+    var saved = ModelBackup.ofMachines(cluster.now(), List.of("locks"), List.of());
+    new ArchivedMachines(cluster.archive).store(catalog(), saved, size -> {});
   }
 
   @Test
