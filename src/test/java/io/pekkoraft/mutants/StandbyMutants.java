@@ -70,6 +70,16 @@ final class StandbyMutants {
             Story.LOCAL_RESTORE,
             in("StandbyDirectory", "!id.equals(cluster.id())", "false")),
         mutant(
+            "a resumed restore of the newest state ignores later snapshots of machine groups",
+            CUT,
+            Story.LOCAL_RESTORE,
+            in("LocalRestore", "state.snapshots().equals(earlier.snapshots())", "true")),
+        mutant(
+            "a prepared directory is published without its databases",
+            DAMAGE,
+            Story.LOCAL_RESTORE,
+            in("StandbyDirectory", "!cluster.eventGroupsIn(id()).isEmpty()", "false")),
+        mutant(
             "a promotion trusts the reports from before the freeze",
             CUT,
             Story.PROMOTION,
