@@ -168,8 +168,8 @@ public final class ExportSource implements RowSource {
     return entities.firstEdited().isEmpty()
         ? "Projections continue from their stored offsets."
         : "No projection was imported, because the file was edited. Rebuild all projections: start"
-              + " the application, and wait until `pekko-raft ctl projections` shows no lag. If"
-              + " events were deleted, a projection begins only after `pekko-raft ctl rebuild NAME"
-              + " --force`.";
+            + " the application, and wait until `pekko-raft ctl projections` shows no lag. If"
+            + " events were deleted, a projection begins only after `pekko-raft ctl rebuild NAME"
+            + " --force`.";
   }
 }
