@@ -18,8 +18,8 @@ import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Runs the plain test methods of a deterministic test class as a story. Only a failed assertion or
- * a violated invariant counts as a failure of the story.
+ * Runs the test methods without parameters of a deterministic test class as a story. Only a failed
+ * assertion or a violated invariant counts as a failure of the story.
  *
  * @param selector the name of the class, relative to {@code io.pekkoraft.internal}. {@code $Inner}
  *     selects a nested class, and {@code #method} selects one test
@@ -35,6 +35,7 @@ record UnitTests(String selector) implements LongConsumer {
             .getOrThrow(IllegalStateException::new);
     var tests =
         methods(type, Test.class).stream()
+            .filter(test -> test.getParameterCount() == 0)
             .filter(test -> classAndMethod.length == 1 || test.getName().equals(classAndMethod[1]))
             .toList();
     if (tests.isEmpty()) {
