@@ -159,7 +159,7 @@ class StandbyOverNodesTest {
       former.depositInEachAccount("n1", 1);
       var status =
           Shell.untilSuccess(() -> Shell.run("backup", "standby", archive(), "--max-lag", "5m"));
-      assertThat(status.out()).containsPattern("n2 +zone-n2 +following +0,1 ");
+      assertThat(status.out()).containsPattern("n2 +zone-n2 +following +events-0,events-1 ");
       assertThat(Shell.run("backup", "standby", archive(), "--json").exits(0).out())
           .contains("\"expectedNodes\" : 3", "\"lagSeconds\"");
       killed.destroyForcibly().waitFor();
