@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.node.http.console;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -439,7 +440,7 @@ class ConsoleBrowserTest {
   @Test
   @Order(3)
   @DisplayName("with one node of three dead, the page says so first, and so does ctl")
-  void oneNodeDead() {
+  void oneNodeDead() throws Exception {
     awaitText("h1", HEALTHY);
 
     kill("n3");
@@ -452,7 +453,12 @@ class ConsoleBrowserTest {
     awaitText("[data-node=n3]", "unreachable");
     assertThat(browser.text("[data-node=n3]")).containsPattern("for \\d+ (s|min)");
     assertThat(browser.count("#groups .healthy")).isZero();
-    assertThat(Shell.run("ctl", "-e", proxy.url(), "status").exits(0).out())
+    // Just after the elections, the status rightly names a follower that is still catching up.
+    var status =
+        awaitValue(
+            () -> Shell.run("ctl", "-e", proxy.url(), "status").exits(0).out(),
+            text -> !text.contains("is catching up"));
+    assertThat(status)
         .startsWith("1 of 4 nodes is down: n3.")
         .containsPattern("n3 +unreachable +127.0.0.1:\\d+ +2.4.1 .* \\d+ (s|min)")
         .containsPattern("n4 +member")
