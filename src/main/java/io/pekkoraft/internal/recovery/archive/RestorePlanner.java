@@ -99,6 +99,16 @@ public final class RestorePlanner {
     return archive;
   }
 
+  /** Whether the location has a segment, be it damaged. If not, it may be no archive at all. */
+  boolean hasSegments() {
+    return catalog.isPresent() || damagedEnd.isPresent();
+  }
+
+  /** Whether the catalog has a usable base backup. */
+  boolean hasBase() {
+    return hasBase;
+  }
+
   /** Throws unless something can be restored. */
   Catalog catalog() {
     return catalog

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
@@ -111,9 +112,16 @@ public final class ScratchRestore {
     requireUserOfNodes(archive);
     var damage = new ArrayList<Damage>();
     var planner = archive.planner().reportingTo(damage::add);
-    var end = planner.catalog().end();
-    var base = planner.newestOf(it -> it.last().equals(end)).map(BackupChain::base);
-    var failure = Archive.damageOf(() -> restoreAll(planner));
+    Optional<BaseBackup> base;
+    Optional<BackupException> failure;
+    if (planner.hasSegments() && !planner.hasBase()) {
+      base = Optional.empty();
+      failure = Optional.of(withoutBase(archive));
+    } else {
+      var end = planner.catalog().end(); // Throws for an empty location, which gets no report.
+      base = planner.newestOf(it -> it.last().equals(end)).map(BackupChain::base);
+      failure = Archive.damageOf(() -> restoreAll(planner));
+    }
     var report =
         new DrillReport(
             base.map(BaseBackup::folder),
@@ -131,6 +139,12 @@ public final class ScratchRestore {
               + failure.map(Throwable::getCause).map(it -> " " + Causes.reasonOf(it)).orElse(""));
     }
     return planner.to(RestorePoint.newest()).time();
+  }
+
+  private static BackupException withoutBase(Archive archive) {
+    return archive.refused(
+        "has no usable base backup, so nothing can be restored. Repeat the drill when `pekko-raft"
+            + " ctl status` shows a restorable time.");
   }
 
   /**

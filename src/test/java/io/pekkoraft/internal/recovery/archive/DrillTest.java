@@ -115,6 +115,38 @@ class DrillTest extends ArchiveFixture {
   }
 
   @Test
+  @DisplayName("an archive without a base backup fails the drill, and the cluster shows that")
+  void noBase() {
+    cluster.pages =
+        page -> {
+          throw store.failure("", new IOException("no base"));
+        };
+    write();
+    cluster.work();
+
+    assertThat(cluster.drill().orElse("")).contains("has no usable base backup");
+    cluster.work();
+
+    assertThat(shownFailure().orElse("")).contains("has no usable base backup");
+    assertThat(catalog().inventory().baseRequestedIn()).isPositive();
+
+    cluster.pages = UnaryOperator.identity();
+    cluster.catchUp();
+    assertThat(cluster.drill()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("an archive whose segments are all damaged gets the report of a failed drill")
+  void noCatalog() {
+    writeAndArchive();
+    store.named("segment-").forEach(name -> store.objects.put(name, new byte[1]));
+
+    assertThat(cluster.drill()).isPresent();
+
+    assertThat(DrillReport.read(cluster.archive, 1).flatMap(DrillReport::failure)).isPresent();
+  }
+
+  @Test
   @DisplayName("an interrupted drill records no failure, since its own files may have been deleted")
   void interrupted() {
     dropEventsFromBases();
