@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Programs;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
+import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,5 +99,22 @@ class KubernetesTest {
         new ProcessBuilder("sh", "-c", stubs + hook.textValue()).start().inputReader()) {
       assertThat(output.readLine()).isEqualTo(waitedRounds);
     }
+  }
+
+  @Test
+  @DisplayName("the command line accepts the CronJob's arguments, whose scratch path is a volume")
+  void drill(@TempDir Path archive, @TempDir Path scratch) throws IOException {
+    Files.createDirectory(archive.resolve("claims"));
+    var job = readObjects("application.yaml").get("CronJob/shop-drill");
+    var container = job.at("/spec/jobTemplate/spec/template/spec/containers/0");
+    var arguments =
+        StreamSupport.stream(container.get("args").spliterator(), false)
+            .map(it -> it.textValue().replace("=/scratch", "=" + scratch))
+            .map(it -> it.replace("$(ARCHIVE)", archive.toString()))
+            .toArray(String[]::new);
+
+    assertThat(arguments).contains("--restore", "--scratch-dir=" + scratch);
+    assertThat(container.findValuesAsText("mountPath")).contains("/scratch");
+    assertThat(Shell.run(arguments).exits(1).err()).contains("has no restorable instant");
   }
 }

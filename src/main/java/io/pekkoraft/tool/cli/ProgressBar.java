@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
 final class ProgressBar implements PassRunner.Progress {
   private static final int BAR_WIDTH = 30;
   private static final int MIB = 1 << 20;
-  private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
+  static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;

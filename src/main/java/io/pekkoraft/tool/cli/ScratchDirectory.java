@@ -34,8 +34,10 @@ final class ScratchDirectory {
 
   /**
    * After Ctrl-C, a command that is blocked on its output or the network gets this long to stop.
+   * The deletion must be the last thing that the process waits for. Otherwise a command that is
+   * still running could write new files after it.
    */
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration STOP_TIMEOUT = ProgressBar.CLEANUP_TIMEOUT.plusSeconds(1);
 
   /** A younger directory may belong to a command that has not locked it yet. */
   private static final Duration MIN_ABANDONED_AGE = Duration.ofMinutes(1);

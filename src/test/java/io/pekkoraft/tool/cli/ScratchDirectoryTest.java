@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.recovery.backup.Scratch;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,5 +78,46 @@ class ScratchDirectoryTest {
 
     assertThat(killed).doesNotExist();
     assertThat(unrelated).exists();
+  }
+
+  /** A command that has restored data, and is then blocked forever. */
+  static final class Blocked {
+    private Blocked() {}
+
+    public static void main(String[] arguments) {
+      new ScratchDirectory(Path.of(arguments[0]))
+          .use(
+              scratch -> {
+                fill(scratch);
+                System.out.println("filled");
+                return new CompletableFuture<Void>().join();
+              });
+    }
+  }
+
+  @Test
+  @Slow
+  @DisplayName("SIGTERM deletes the directory, even if the command does not stop")
+  void terminated() throws Exception {
+    var process =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                Blocked.class.getName(),
+                parent.toString())
+            .redirectErrorStream(true)
+            .start();
+    try (var output = process.inputReader()) {
+      assertThat(output.lines().anyMatch("filled"::equals)).isTrue();
+      assertThat(parent).isNotEmptyDirectory();
+
+      process.toHandle().destroy();
+      process.waitFor();
+
+      assertThat(parent).isEmptyDirectory();
+    } finally {
+      process.destroyForcibly();
+    }
   }
 }
