@@ -185,6 +185,10 @@ public record Problem(
     /** Nodes accept no writes, because a standby may take over, or has done so. */
     CLOSED(Severity.ERROR),
     GROUPS_UNDER_REPLICATED(Severity.ERROR),
+
+    /** Nothing is archived, because the location belongs to another cluster or was emptied. */
+    ARCHIVE_REFUSED(Severity.ERROR),
+
     NO_MUTUAL_TLS(Severity.WARNING),
     /** The clock of a node is wrong, or its time is uncertain. */
     CLOCK(Severity.WARNING),

@@ -43,6 +43,12 @@ public interface ArchiveStatus {
    */
   Optional<String> problem();
 
+  /**
+   * Whether the cluster refuses to write to the location, for example because it belongs to another
+   * cluster. Unlike an outage, this usually needs an operator. {@link #problem} says what to do.
+   */
+  boolean refused();
+
   /** The result of the last {@code pekko-raft backup verify --restore}; empty before the first. */
   Optional<RestoreDrill> lastDrill();
 

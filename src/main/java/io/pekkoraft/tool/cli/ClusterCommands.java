@@ -103,6 +103,7 @@ final class ClusterCommands {
             && cluster.problems(Kind.DATA_DAMAGED).isEmpty()
             && cluster.problems(Kind.REPLICAS_DIFFER).isEmpty()
             && cluster.problems(Kind.CLUSTER_SPLIT).isEmpty()
+            && cluster.problems(Kind.ARCHIVE_REFUSED).isEmpty()
         ? ExitCode.OK
         : ExitCode.FAILED;
   }

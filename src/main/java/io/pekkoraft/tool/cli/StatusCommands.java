@@ -152,8 +152,8 @@ final class StatusCommands {
   @Command(
       name = "explain",
       description = {
-        "Explains why peers make no progress. The exit code is 1 if a group makes no progress, or"
-            + " if the peers' states have diverged or are damaged."
+        "Explains why peers make no progress. The exit code is 1 if a group makes no progress, if"
+            + " the peers' states have diverged or are damaged, or if the archive is refused."
       })
   static final class Explain extends CtlCommand.GroupSubcommand {
     @Override

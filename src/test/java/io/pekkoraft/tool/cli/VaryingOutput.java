@@ -21,6 +21,7 @@ final class VaryingOutput {
           Map.entry("\\b[\\d.]+ ([KMGT]i)?B\\b", "<size>"),
           Map.entry("127\\.0\\.0\\.1:\\d+", "<address>"),
           Map.entry("\\S*\\$DIR/archive/generation-\\S+", "<host and path of a base>"),
+          Map.entry("generation-\\d+/\\w+/segment-\\d+", "<segment>"),
           Map.entry("(index|Configuration version|\"version\" :) \\d+", "$1 <index>"),
           // The nodes get their peer ids in the order in which they join.
           Map.entry("\\bs\\d on n", "<peer> on n"),

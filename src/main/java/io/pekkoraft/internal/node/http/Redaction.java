@@ -44,6 +44,7 @@ record Redaction(boolean isActive) {
           Map.entry(Kind.DATA_DAMAGED, "A node has damaged data."),
           Map.entry(Kind.FILES_OUTVOTED, "A node keeps outvoted files."),
           Map.entry(Kind.ARCHIVE, "The archive has a problem."),
+          Map.entry(Kind.ARCHIVE_REFUSED, "The cluster refuses to write to its archive."),
           Map.entry(Kind.UNKNOWN, "A newer node reports a problem."));
 
   /** The texts of these kinds are written for the health checks, and say what a node waits for. */
@@ -141,6 +142,7 @@ record Redaction(boolean isActive) {
         it.newest(),
         it.age(),
         it.problem().map(this::text),
+        it.refused(),
         it.lastDrill().map(this::drill),
         texts(it.warnings()));
   }

@@ -276,9 +276,16 @@ public final class ClusterDiagnosis {
   }
 
   static Stream<Problem> ofArchive(ArchiveStatus archive) {
-    var faults = Stream.of(archive.problem(), archive.lastDrill().flatMap(RestoreDrill::failure));
-    return Stream.concat(faults.flatMap(Optional::stream), archive.warnings().stream())
-        .map(text -> Problem.of(Kind.ARCHIVE, text));
+    var ofUploads =
+        archive.problem().stream()
+            .map(
+                text ->
+                    archive.refused()
+                        ? Problem.of(Kind.ARCHIVE_REFUSED, "New writes are not archived. " + text)
+                        : Problem.of(Kind.ARCHIVE, text));
+    var ofDrill = archive.lastDrill().flatMap(RestoreDrill::failure).stream();
+    var others = Stream.concat(ofDrill, archive.warnings().stream());
+    return Stream.concat(ofUploads, others.map(text -> Problem.of(Kind.ARCHIVE, text)));
   }
 
   private Optional<Problem> ofNodes(Kind kind, List<String> some, String state) {

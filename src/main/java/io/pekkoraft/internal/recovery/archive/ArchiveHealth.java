@@ -51,7 +51,8 @@ final class ArchiveHealth {
         location,
         newest,
         age.truncatedTo(ChronoUnit.MILLIS),
-        problem,
+        problem.or(() -> status.refusal().map(Throwable::getMessage)),
+        status.refusal().isPresent(),
         status.lastDrill(),
         catalog
             .map(it -> warnings(it, archiver.reportedDamage(), settings, times.now()))

@@ -66,8 +66,11 @@ final class Schedule {
   Job.Next end(Optional<Throwable> error) {
     if (error.filter(this::isNews).isPresent()) {
       LOG.warn(
-          "The archive's {} are delayed; writes are not affected. {}",
+          "The archive's {} {}; writes are not affected. {}",
           subject,
+          Archive.isRefusal(error.get())
+              ? "have stopped until the cause is removed"
+              : "are delayed",
           Causes.reasonOf(error.get()));
     } else if (error.isEmpty() && failure.isPresent()) {
       LOG.info("The archive's {} continue.", subject);

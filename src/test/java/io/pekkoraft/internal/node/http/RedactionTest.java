@@ -46,6 +46,7 @@ class RedactionTest {
             Optional.empty(),
             Duration.ZERO,
             Optional.of(SECRET),
+            true,
             Optional.of(drill),
             List.of(SECRET));
     return new ClusterStatus(
@@ -62,6 +63,7 @@ class RedactionTest {
         List.of(
             FAILING,
             Problem.of(Kind.DATA_DAMAGED, SECRET),
+            Problem.of(Kind.ARCHIVE_REFUSED, SECRET),
             Problem.of(Kind.NODES_DOWN, "n2 is down.")));
   }
 

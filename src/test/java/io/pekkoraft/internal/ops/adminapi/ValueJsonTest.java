@@ -37,7 +37,7 @@ class ValueJsonTest {
           ArchiveStatus.class,
           """
           {"location": "l", "newest": null, "age": 1.5, "problem": null, "warnings": [],
-           "lastDrill": {"time": "2030-01-01T00:00:00Z", "failure": null}}\
+           "refused": false, "lastDrill": {"time": "2030-01-01T00:00:00Z", "failure": null}}\
           """);
 
   @Test

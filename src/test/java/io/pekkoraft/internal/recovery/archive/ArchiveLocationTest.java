@@ -28,6 +28,7 @@ class ArchiveLocationTest extends ArchiveFixture {
     refused.work();
     for (var member : refused.members) {
       assertThat(member.status().problem().orElse("")).contains(problem);
+      assertThat(member.status().refused()).isTrue();
       assertThat(member.status().newest()).isEmpty();
     }
   }

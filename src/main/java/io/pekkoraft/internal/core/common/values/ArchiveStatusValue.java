@@ -12,6 +12,7 @@ public record ArchiveStatusValue(
     Optional<Instant> newest,
     Duration age,
     Optional<String> problem,
+    boolean refused,
     Optional<RestoreDrill> lastDrill,
     List<String> warnings)
     implements ArchiveStatus {
