@@ -120,10 +120,7 @@ class ShopOperationsTest {
       }
       node.launch();
       cluster.poll(() -> node.admin("/health/ready"), ShopNode.Response::isOk);
-      assertThat(node.admin("/raft/placement").json().get("dataDirs"))
-          .filteredOn(dataDir -> dataDir.get("replicas").asInt() > 0)
-          .extracting(dataDir -> dataDir.get("state").asText())
-          .containsExactly("up", "up", "up");
+      requireOwnReplicasOnly(node);
     }
     cluster.start(3);
     cluster.poll(() -> cluster.node(1).ctl("may-stop", "n2"), outcome -> outcome.exitCode() == 0);
@@ -155,6 +152,23 @@ class ShopOperationsTest {
     awaitInstances("0-511", "512-1023");
     cluster.start(3);
     load.audit();
+  }
+
+  /**
+   * Checks that a ready node runs its replicas, and that none is left on its former disk. A node
+   * that has kept its disk is ready as soon as it reaches a quorum, so it may not have heard from
+   * the third node yet, and may still list that node as down.
+   */
+  private static void requireOwnReplicasOnly(ShopNode node) throws Exception {
+    var dataDirs =
+        assertThat(node.admin("/raft/placement").json().get("dataDirs"))
+            .as("the data directories that %s knows", node)
+            .filteredOn(dataDir -> dataDir.get("replicas").asInt() > 0);
+    dataDirs.extracting(it -> it.get("node").asText()).containsExactly("n1", "n2", "n3");
+    dataDirs
+        .filteredOn(it -> it.get("node").asText().equals(node.toString()))
+        .extracting(it -> it.get("state").asText())
+        .containsExactly("up");
   }
 
   private void setInstances(int count) {
