@@ -11,6 +11,8 @@ import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -45,6 +47,9 @@ public record Coordination(ObjectStore store) {
   private static final String FROZEN = "frozen";
   private static final String PROMOTION = "promotion";
   private static final String UNCONFIRMED = "unconfirmed";
+
+  /** Long enough for the restart of a machine; see {@link Decision#requireRecent}. */
+  private static final Duration MAX_AGE_OF_RESUMED_DECISION = Duration.ofMinutes(5);
 
   /**
    * What the nodes restore.
@@ -109,6 +114,26 @@ public record Coordination(ObjectStore store) {
       return takeover
           .map(new ArchivedStops(archive)::standingOf)
           .orElse(ArchivedStops.Standing.UNKNOWN);
+    }
+
+    /**
+     * Rejects a restore that is resumed long after this decision. The first fencing tokens and
+     * offsets of the new cluster come from the time of the decision, and another cluster may have
+     * passed them since. Call it only while no directory is published, because all other
+     * directories must agree with a published one.
+     */
+    void requireRecent(Instant now, Object directory, String advice) {
+      if (now.isAfter(cluster.time().plus(MAX_AGE_OF_RESUMED_DECISION))) {
+        throw new BackupException(
+            BackupException.Reason.REFUSED,
+            "The restore into ["
+                + directory
+                + "] can't be resumed. It chose the first fencing tokens and offsets of the new"
+                + " cluster at "
+                + cluster.time()
+                + ", which is too long ago: another cluster may have used higher ones since. "
+                + advice);
+      }
     }
 
     /** What the operator must know or do, apart from the losses, as sentences. */

@@ -143,6 +143,11 @@ public final class LocalRestore implements Job {
       isPublishing |= found == StandbyDirectory.State.FINISHED;
       directories.add(NewDirectory.unchecked(path));
     }
+    if (earlier.isPresent() && !isPublishing) {
+      var now = Stopwatch.wallTime(environment.clock());
+      var advice = "Empty all its directories, and repeat the command.";
+      coordination.decision().ifPresent(it -> it.requireRecent(now, paths.get(0), advice));
+    }
   }
 
   /**
@@ -281,6 +286,8 @@ public final class LocalRestore implements Job {
       return;
     }
     coordination.propose(plan);
+    // The snapshots are needed last, but damage in them should not be found after hours of loading.
+    plan.end().orElseThrow().snapshots().open(sources.get().store());
     if (selection.info().bytes() >= REHEARSAL_BYTES) {
       standbys.get(0).rehearse();
     }

@@ -257,7 +257,10 @@ public final class Standby implements Job {
       return Next.END;
     } else if (directory.isFinished()) {
       directory.takeover().ifPresent(this::requireNotAbandoned);
-      return end("[" + directory + "] is restored already. Nothing was changed.");
+      var restored = directory.restored();
+      requireSameCommand(restored);
+      var asOf = restored.map(it -> ", as of " + it.time()).orElse("");
+      return end("[" + directory + "] is restored already" + asOf + ". Nothing was changed.");
     }
     try {
       var next = tryToAdvance();
@@ -283,6 +286,42 @@ public final class Standby implements Job {
       report();
       return next;
     }
+  }
+
+  /** A command must not report success for a finished directory that has other data. */
+  private void requireSameCommand(Optional<StandbyDirectory.Restored> restored) {
+    if (restored.isPresent()) {
+      var earlier = restored.get();
+      var content = "the data as of " + earlier.time() + ", which was restored ";
+      if (!earlier.options().equals(options.shared())) {
+        throw holdsOther(
+            content + "with `" + earlier.options() + "`, and not `" + options.shared() + "`");
+      } else if (isAnotherSourceThan(earlier.source())) {
+        throw holdsOther(content + "from another backup or archive at the same location");
+      }
+    } else if (options.end().isPresent() && options.run().isEmpty()) {
+      throw holdsOther("the data of a promoted standby, or of a restore by version 0.3.0");
+    }
+  }
+
+  private boolean isAnotherSourceThan(long source) {
+    try {
+      tail.refresh();
+      return tail.clusterId() != source;
+    } catch (BackupException e) {
+      return false; // The archive of the former cluster need not exist any more.
+    }
+  }
+
+  private BackupException holdsOther(String content) {
+    return new BackupException(
+        BackupException.Reason.REFUSED,
+        "["
+            + directory
+            + "] holds "
+            + content
+            + ". Nothing was changed. To use that data, start its node. Otherwise, choose a new or"
+            + " empty directory.");
   }
 
   /** If not, this node's copy may be the last one, and most of it is still intact. */
@@ -388,6 +427,9 @@ public final class Standby implements Job {
               + "] was being finished for an earlier promotion, and can't follow the archive any"
               + " more. Empty the directory, and repeat this command.");
     }
+    if (plan.end().isPresent() && options.run().isEmpty()) {
+      decision.ifPresent(this::requireRecentOrPublished);
+    }
     reporter.announce(coordination.announce(options.self(), plan));
     var nodes = coordination.nodes(plan);
     succeeded();
@@ -412,6 +454,20 @@ public final class Standby implements Job {
             environment.clock());
     phase = decision.isPresent() ? Phase.FINISHING : Phase.FOLLOWING;
     return Next.NOW;
+  }
+
+  private void requireRecentOrPublished(Coordination.Decision decided) {
+    if (coordination.reports(plan).stream()
+        .noneMatch(it -> it.state() == StandbyReport.State.PROMOTED)) {
+      decided.requireRecent(
+          now(),
+          directory,
+          "If no node of the new cluster has been started, empty the directories of all nodes,"
+              + " delete the folder standby/ in ["
+              + coordination.store()
+              + "], and repeat the commands. Otherwise, empty only this directory, and repeat"
+              + " this command.");
+    }
   }
 
   private Coordination.Plan propose() {
@@ -449,7 +505,7 @@ public final class Standby implements Job {
       directory.prepareWithoutData(decided.cluster());
     }
     decided.takeover().ifPresent(directory::saveTakeover);
-    directory.publish();
+    publish();
     return end(
         "The new cluster was founded without ["
             + directory
@@ -480,6 +536,9 @@ public final class Standby implements Job {
       return idle();
     }
     var isFinal = plan.end().isPresent();
+    if (isFinal) {
+      keepSnapshots(goal.get()); // A corrupt snapshot then fails the restore before the long load.
+    }
     if (!replay.hasReached(goal.get(), isFinal)) {
       replay.advance(goal.get(), isFinal, this::onProgress);
       succeeded();
@@ -594,7 +653,7 @@ public final class Standby implements Job {
     closeReplay();
     awaitRehearsal();
     decided.takeover().ifPresent(directory::saveTakeover);
-    directory.publish();
+    publish();
     succeeded();
     damage = Optional.empty();
     if (plan.end().isPresent() && options.run().isEmpty()) {
@@ -605,6 +664,14 @@ public final class Standby implements Job {
             + " Start the node on ["
             + directory
             + "].");
+  }
+
+  private void publish() {
+    if (plan.end().isPresent() && options.run().isEmpty()) {
+      var time = plan.end().get().cut().time();
+      directory.saveRestored(new StandbyDirectory.Restored(plan.source(), plan.options(), time));
+    }
+    directory.publish();
   }
 
   /** A decision that was reported as lossless may be void by now, which only the archive shows. */

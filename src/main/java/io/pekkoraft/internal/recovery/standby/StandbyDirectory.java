@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  *   unfinished-restore/rehearsal/     see {@link #rehearse}
  *   unfinished-restore/coordination/  only in the first directory of a {@link LocalRestore}
  *   promoted-by                       tells a later run whether the promotion was abandoned
+ *   restored-with                     see {@link Restored}
  *   restored-from                     the archive, or the run of a local restore; written last
  * </pre>
  *
@@ -113,6 +114,15 @@ final class StandbyDirectory implements AutoCloseable {
       return new Note(id, snapshots, snapshotsIn, token, true, run, Optional.of(founded.id()));
     }
   }
+
+  /**
+   * Describes the restore that has finished a directory, if its node ran its own command.
+   *
+   * @param source see {@link Coordination.Plan#source}
+   * @param options see {@link Coordination.Plan#options}
+   * @param time of the restored data
+   */
+  record Restored(long source, String options, Instant time) {}
 
   /** How far one restore or standby has got with a directory. */
   enum State {
@@ -260,7 +270,10 @@ final class StandbyDirectory implements AutoCloseable {
     return UUID.randomUUID().toString();
   }
 
-  /** Whether an earlier run has finished it. Then only {@link #takeover} may be called. */
+  /**
+   * Whether an earlier run has finished it. Then only {@link #takeover} and {@link #restored} may
+   * be called.
+   */
   boolean isFinished() {
     return isFinished;
   }
@@ -470,6 +483,24 @@ final class StandbyDirectory implements AutoCloseable {
       return takeoverFile().read();
     } catch (IOException e) {
       return Optional.empty(); // This file must not keep a promoted node from starting.
+    }
+  }
+
+  private NodeFile<Restored> restoredFile() {
+    return NodeFile.in(path.toString(), "restored-with", Restored.class);
+  }
+
+  /** Call it before {@link #publish}. */
+  void saveRestored(Restored restored) {
+    onDisk(() -> restoredFile().write(restored));
+  }
+
+  /** Empty if a promotion, a {@link LocalRestore} or version 0.3.0 has finished this directory. */
+  Optional<Restored> restored() {
+    try {
+      return restoredFile().read();
+    } catch (IOException e) {
+      throw unreadable(path, e);
     }
   }
 

@@ -17,6 +17,7 @@ import io.pekkoraft.internal.recovery.standby.Standby;
 import io.pekkoraft.testkit.SimulatedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -297,6 +298,148 @@ class LocalRestoreTest extends StandbyFixture {
     promote(/* isForced= */ true);
 
     node.assertHas(content());
+  }
+
+  private boolean hasDecided(String coordination) {
+    return Files.exists(directory.resolve(coordination).resolve("standby/promotion"));
+  }
+
+  @Test
+  @DisplayName("a restore is not resumed with old ids and offsets, unless a directory is published")
+  void resumedLate() {
+    killWhen(() -> hasDecided("a/unfinished-restore/coordination"), "a", "b");
+    killWhen(() -> isPublished("d"), "c", "d");
+    restore("a", "b").close();
+    cluster.pass(Duration.ofMinutes(6));
+
+    assertThatThrownBy(() -> complete("a", "b")).hasMessageContainingAll("too long ago", "Empty");
+    assertThat(isPublished("b")).isFalse();
+    complete("c", "d");
+    assertOneCluster("c", "d");
+  }
+
+  private void stopTwoNodesAfterDecision() {
+    end = Optional.of(RestorePoint.newest());
+    nodes.addAll(List.of(new Node("a", "", 2), new Node("b", "", 2)));
+    nodes.forEach(Node::start);
+    for (var steps = 0; !hasDecided("coordination"); steps++) {
+      assertThat(steps).isLessThan(1000);
+      nodes.get(steps % 2).step();
+    }
+    nodes.forEach(Node::stop);
+  }
+
+  @Test
+  @DisplayName(
+      "a node does not resume a restore with old ids and offsets that no node has finished")
+  void nodesResumedLate() {
+    stopTwoNodesAfterDecision();
+    cluster.pass(Duration.ofMinutes(6));
+
+    nodes.get(0).start();
+    assertThatThrownBy(nodes.get(0)::work).hasMessageContaining("too long ago");
+    assertThat(isPublished("a")).isFalse();
+  }
+
+  @Test
+  @DisplayName("a node can resume at any time after another node has finished its directory")
+  void lastNodeResumedLate() {
+    stopTwoNodesAfterDecision();
+    nodes.get(0).start();
+    work();
+    cluster.pass(Duration.ofMinutes(6));
+
+    nodes.get(1).start();
+    work();
+    assertOneCluster("a", "b");
+  }
+
+  @Test
+  @DisplayName("a finished directory accepts only the command that has restored it")
+  void finishedForAnotherPoint() {
+    writeSegment();
+    var offset = catalog().end().offset();
+    writeSegment();
+    end = Optional.of(RestorePoint.atOffset(offset));
+    var node = start(1);
+    node.start();
+    work();
+    assertThat(node.lines.get(node.lines.size() - 1)).contains("restored already");
+
+    for (var other : List.of(Optional.of(point), Optional.<RestorePoint>empty())) {
+      end = other;
+      node.start();
+      assertThatThrownBy(node::work).hasMessageContainingAll("as of", "--offset " + offset);
+    }
+  }
+
+  @Test
+  @DisplayName("a promoted directory does not pass for the result of a restore")
+  void finishedByPromotion() {
+    var node = start(1);
+    promote(/* isForced= */ true);
+    end = Optional.of(point);
+    node.start();
+    assertThatThrownBy(node::work).hasMessageContaining("promoted standby");
+  }
+
+  @Test
+  @DisplayName("a finished directory does not pass for another backup at the same location")
+  void finishedForAnotherBackup() {
+    useSingleBackup();
+    restoreOwnDirectory();
+    restoreOwnDirectory();
+
+    source = () -> new ArchiveTail(archive);
+    assertThatThrownBy(this::restoreOwnDirectory).hasMessageContaining("another backup");
+  }
+
+  private void restoreOwnDirectory() {
+    var path = directory.resolve("own");
+    var target = RestoreTarget.of(List.of(path));
+    var options = new Standby.Options(path, "own", "", 1, target, Optional.of(point), eraseWithin);
+    var environment = new Standby.Environment(files, clock, Runnable::run, line -> {}, progress);
+    var standby = new Standby(source.get(), coordination(), options, environment);
+    try {
+      for (var steps = 0; !standby.step().equals(Job.Next.END); steps++) {
+        assertThat(steps).isLessThan(1000);
+      }
+    } finally {
+      standby.close();
+    }
+  }
+
+  /** Call it after the planning, which would skip the corrupt snapshot of an archive. */
+  private void corruptSnapshot() {
+    var snapshot = store.objects.keySet().stream().filter(it -> it.contains("locks")).findFirst();
+    store.objects.put(snapshot.orElseThrow(), new byte[] {1});
+  }
+
+  @Test
+  @DisplayName("a corrupt snapshot of a machine group is found before any event group is loaded")
+  void corruptSnapshotOfLocalRestore() {
+    storeMachines();
+    writeSegment();
+    var restore = restore("a");
+    corruptSnapshot();
+
+    assertThatThrownBy(restore::step).hasMessageContaining("locks");
+    restore.close();
+  }
+
+  @Test
+  @DisplayName("a node finds a corrupt snapshot before it loads any event group")
+  void corruptSnapshotOfNode() {
+    storeMachines();
+    writeSegment();
+    end = Optional.of(point);
+    var node = node("a");
+    nodes.add(node);
+    node.start();
+    node.step();
+    corruptSnapshot();
+
+    assertThatThrownBy(node::step).hasMessageContaining("locks");
   }
 
   private static String without(String part, String json) {

@@ -163,7 +163,7 @@ abstract class StandbyFixture extends ArchiveFixture {
       assertThat(hasEnded).as("%s", lines).isTrue();
       assertThat(replicas()).isEmpty();
       assertThat(path().toFile().list())
-          .filteredOn(name -> !name.equals("promoted-by"))
+          .filteredOn(name -> !name.equals("promoted-by") && !name.equals("restored-with"))
           .containsExactlyInAnyOrder("format", "placement", "restored-from");
       var placement = PlacementFiles.in(path().resolve("placement").toString());
       assertThat(placement.saved().orElseThrow().table().dataDirNumberOf(placement.id())).isEmpty();
