@@ -226,7 +226,10 @@ public final class Diagnosis {
   private void checkFollower(PeerId follower, FollowerStatus progress) {
     var entries = RaftStatusValue.lagOf(progress, status);
     var isExact = progress.matchIndex().isAfter(LogIndex.ZERO);
-    var behind = (isExact ? "is " : "is at least ") + entries + " entries behind";
+    var behind =
+        isExact
+            ? "is " + entries + " entries behind"
+            : "has acknowledged none of the " + entries + " entries in the leader's log";
     if (progress.state() == FollowerStatus.State.SNAPSHOT) {
       var need = isExact ? behind : "needs entries that the leader no longer has";
       addOfFollower(follower, Kind.FOLLOWER_NEEDS_SNAPSHOT, need + ", and gets a snapshot");

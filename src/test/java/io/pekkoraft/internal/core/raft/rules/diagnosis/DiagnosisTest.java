@@ -194,7 +194,9 @@ class DiagnosisTest {
     assertProgressing(explainLeader());
 
     restoreGroup(92);
-    assertThat(explainLeader().description()).endsWith("is at least 92 entries behind (PROBE)");
+    // The follower may have most of these entries from the previous leader.
+    assertThat(explainLeader().description())
+        .endsWith("has acknowledged none of the 92 entries in the leader's log (PROBE)");
 
     p2Status = follower(0, State.SNAPSHOT);
     assertThat(explainLeader().description())
