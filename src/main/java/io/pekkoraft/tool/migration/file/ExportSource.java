@@ -1,6 +1,7 @@
 package io.pekkoraft.tool.migration.file;
 
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.recovery.export.Line;
 import io.pekkoraft.internal.store.DeletionMark;
@@ -11,6 +12,7 @@ import io.pekkoraft.tool.migration.RowSource;
 import io.pekkoraft.tool.migration.ScanContext;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -154,7 +156,18 @@ public final class ExportSource implements RowSource {
     }
     if (entities.firstEdited().isEmpty()) {
       projections.values().forEach(projection -> projection.write(target));
+    } else {
+      projections.keySet().forEach(name -> markAsRebuilt(target, name));
     }
+  }
+
+  /**
+   * A projection that the store does not know would begin at the offset of {@code
+   * RaftProjection.withInitialOffset}, and skip the earlier events. A rebuilt one ignores it.
+   */
+  private static void markAsRebuilt(RaftStorage target, String name) {
+    var state = Stages.await(target.projection(name).state(Optional.empty()));
+    target.ask(new Clear(name, state.header().generation(), /* drops= */ false));
   }
 
   @Override

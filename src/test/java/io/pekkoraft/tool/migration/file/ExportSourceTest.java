@@ -68,6 +68,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -79,6 +80,7 @@ import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.javadsl.SourceProvider;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -136,10 +138,29 @@ class ExportSourceTest {
 
     /** Starts a view that joins the events of each id, so a lost or repeated one shows. */
     App project(String name, String tag) {
+      return project(
+          name, EventSourcedProvider.eventsByTag(system, RaftReadJournal.Identifier(), tag));
+    }
+
+    /** Like {@link #project}, with an initial offset after the last event. */
+    void projectFromEnd(String name, String tag) throws Exception {
+      var events = tagged(tag, Offset.noOffset());
+      var end = Optional.of(events.get(events.size() - 1).offset());
+      project(
+          name,
+          RaftProjection.withInitialOffset(
+              EventSourcedProvider.<String>eventsByTag(system, RaftReadJournal.Identifier(), tag),
+              () -> CompletableFuture.completedStage(end)));
+    }
+
+    private App project(
+        String name,
+        SourceProvider<Offset, org.apache.pekko.projection.eventsourced.EventEnvelope<String>>
+            source) {
       var projection =
           RaftProjection.exactlyOnce(
               ProjectionId.of(name, "all"),
-              EventSourcedProvider.<String>eventsByTag(system, RaftReadJournal.Identifier(), tag),
+              source,
               View.of(name, String.class),
               (rows, it) -> rows.update(it.persistenceId(), "", text -> text + it.event()));
       system.systemActorOf(ProjectionBehavior.create(projection), name, Props.empty());
@@ -404,16 +425,13 @@ class ExportSourceTest {
                       false)))
           .isNotEmpty();
       assertThat(Files.readString(directory.resolve("result.jsonl")))
-          .doesNotContain("\"projection\"");
+          .doesNotContain("\"type\":\"offset\"", "\"type\":\"row\"");
       // The source has had deletions, so the projection waits for the operator's consent.
       app.project("texts", "notes");
       awaitValue(
-          () ->
-              await(
-                  app.projections
-                      .rebuild("texts", true)
-                      .handle((done, failure) -> failure == null)),
-          isAccepted -> isAccepted);
+          () -> app.ask(new ReadProjection("texts", Optional.empty(), false)).instances(),
+          instances -> !instances.isEmpty());
+      await(app.projections.rebuild("texts", true));
       app.awaitRow("texts", "note", "A.BC");
     }
   }
@@ -523,7 +541,7 @@ class ExportSourceTest {
     }
 
     try (var app = new App("renamed", 1)) {
-      app.project("sales", "products");
+      app.projectFromEnd("sales", "products"); // A rebuild ignores the initial offset.
       app.awaitRow("sales", "Article|tea", "12");
     }
     try (var app = new App("retagged", 1)) {
