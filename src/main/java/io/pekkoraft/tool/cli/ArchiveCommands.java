@@ -218,6 +218,11 @@ final class ArchiveCommands {
     @Option(names = "--force", description = "Also brings back payloads that were replaced since.")
     private boolean forces;
 
+    @Option(
+        names = "--even-if-erased",
+        description = "Puts the entity back although `ctl erase` may have erased it.")
+    private boolean mayUndoErasure;
+
     @Mixin private ClusterArchive archive;
     @Mixin private ScratchDirectory scratch;
     @Mixin private ProgressBar progress;
@@ -225,6 +230,18 @@ final class ArchiveCommands {
     @Override
     public Integer call() {
       var entity = archive.entity(ctl, scratch, progress, qualified(id), time);
+      // The download may take long, so the check follows it, and also finds an erasure meanwhile.
+      if (!mayUndoErasure && archive.read(ctl, planner -> planner.mayHaveErasedSince(time))) {
+        throw new CommandException(
+            ExitCode.FAILED,
+            "Entity "
+                + name()
+                + " may have been erased: the archive does not rule out an erasure after "
+                + time
+                + ", and does not record which entities were erased. Nothing was changed. Compare"
+                + " the id with your list of erased entities. To put the entity back, add"
+                + " --even-if-erased.");
+      }
       var request = new UndeleteRequest(entity.undelete(0), entity.replacedAt(), forces);
       var result =
           ctl.endpoints(TIMEOUT)

@@ -259,7 +259,7 @@ class RepairCommandsTest {
       append("pay-1", Paid.by(number == 5 ? secret.text() : "ann"));
     }
     var before = store(TestEvents.replay("pay-1", 1));
-    var earlier = " --time " + awaitArchived();
+    var earlier = " --even-if-erased --time " + awaitArchived();
     await(RaftStore.get(system).erase()); // So that no other deletion leads to the next one.
     assertThat(secret.filesIn(directory.resolve("node"))).isNotEmpty();
     var outdated = replace("pay-1", 5, secret.text(), "bob");
@@ -281,7 +281,7 @@ class RepairCommandsTest {
         .contains("pay-1: replace the payload of event 5")
         .doesNotContain(secret.text(), "anonymous", before.events().get(4).payload().sha256());
 
-    var later = " --time " + awaitArchived();
+    var later = " --even-if-erased --time " + awaitArchived();
     ctl("delete-entity pay-1 --reset --yes").exits(0);
     assertThat(ctl("undelete-entity pay-1" + earlier).exits(1).err()).contains("was replaced");
     ctl("undelete-entity pay-1" + later).exits(0);
@@ -289,6 +289,21 @@ class RepairCommandsTest {
     ctl("delete-entity pay-1 --yes").exits(0);
     ctl("undelete-entity pay-1 --force" + earlier).exits(0);
     assertThat(ctl("events pay-1").out()).contains(secret.text());
+  }
+
+  @Test
+  @DisplayName("an erased entity is put back only with --even-if-erased")
+  void undeleteErased() throws Exception {
+    append("erased-1", Paid.by("ann"));
+    var command = "undelete-entity erased-1 --time " + awaitArchived();
+    ctl("erase erased-1 --yes").exits(0);
+
+    assertThat(ctl(command).exits(1).err()).contains("may have been erased", "--even-if-erased");
+    assertThat(ctl(command + " --force").exits(1).err()).contains("may have been erased");
+    assertThat(store(TestEvents.replay("erased-1", 1)).events()).isEmpty();
+
+    ctl(command + " --even-if-erased").exits(0);
+    assertThat(store(TestEvents.replay("erased-1", 1)).events()).hasSize(1);
   }
 
   record Measured(String owner, List<Object> values, long serial) implements CborSerializable {}

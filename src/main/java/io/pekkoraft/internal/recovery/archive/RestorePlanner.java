@@ -135,6 +135,19 @@ public final class RestorePlanner {
     return point instanceof RestorePoint.AtOffset at ? toOffset(at.offset()) : toEnd();
   }
 
+  /**
+   * Whether {@code ctl erase} may have removed data that existed at a time. That command waits
+   * until its deletions are archived, so its note names no segment before them. A missing or
+   * corrupt note counts as an erasure.
+   */
+  public boolean mayHaveErasedSince(Instant time) {
+    var segment = toTime(time).end().segment();
+    return OperatorNotes.ofErasures(archive)
+        .newest()
+        .map(note -> note.segmentAtMost() >= segment)
+        .orElse(true);
+  }
+
   private RollForward toEnd() {
     var end = catalog().end();
     if (damagedEnd.isPresent()) {

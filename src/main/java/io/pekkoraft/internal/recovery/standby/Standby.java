@@ -53,7 +53,9 @@ public final class Standby implements Job {
   private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
   private static final String KEPT_DAMAGE =
       "This node's copy is damaged, and can't be promoted. Its files are kept, because the archive"
-          + " can't replace them. If they are the last copy, save them. ";
+          + " can't replace them. If they are the last copy, save them. Deleted and erased data"
+          + " stays in these files, even beyond --erase-within. To remove it, repair the archive,"
+          + " or stop this node and delete its directory. ";
 
   private final Archive archive;
   private final RestoreSource tail;

@@ -434,6 +434,56 @@ class StandbyTest extends StandbyFixture {
     assertThat(node).matches(hasSecret.negate());
   }
 
+  @Test
+  @DisplayName("a kept damaged copy reports that it has erased data, which no failover takes over")
+  void erasureInDamagedCopy() {
+    var node = start(1);
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+    eraseSecret();
+    damageTables(node);
+    loseArchive();
+    cluster.pass(Duration.ofMinutes(61));
+    work();
+    workAfterMinute();
+
+    assertThat(node).matches(hasSecret);
+    assertThat(standby().problems(Optional.empty()))
+        .anyMatch(it -> it.contains("erased data stays") && it.contains("delete its directory"));
+
+    store.hook = () -> {};
+    node.close(); // After a restart, the node does not know of the damage.
+    node.start();
+    stopCluster();
+    assertRefused(/* isForced= */ false, "are not following");
+    workAfterMinute();
+    workAfterMinute();
+    failOver();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
+
+  @Test
+  @DisplayName("an erasure after a time is ruled out only by an intact note from before that time")
+  void erasureSinceTime() {
+    cluster.runFor(Duration.ofMinutes(2));
+    writeSecret();
+    cluster.runFor(Duration.ofMinutes(2));
+    var time = cluster.now().minusSeconds(60);
+    assertThat(archive.planner().mayHaveErasedSince(time)).isFalse();
+
+    store.objects.get("erasures/1")[12] ^= 1;
+    assertThat(archive.planner().mayHaveErasedSince(time)).as("corrupt note").isTrue();
+    store.objects.remove("erasures/1");
+    assertThat(archive.planner().mayHaveErasedSince(time)).as("no note").isTrue();
+
+    eraseSecret();
+    cluster.runFor(Duration.ofMinutes(2));
+    assertThat(archive.planner().mayHaveErasedSince(time)).isTrue();
+    assertThat(archive.planner().mayHaveErasedSince(cluster.now().minusSeconds(30))).isFalse();
+  }
+
   private void assertErasesWithout(String lostNotes) {
     var node = start(1);
     var hasSecret = writeSecret();
