@@ -142,7 +142,17 @@ public final class OrderlyStop {
    */
   public CompletionStage<Done> open(boolean isForced) {
     AUDIT.info("Request to open the cluster for writes{}.", isForced ? " by force" : "");
-    return CompletableFuture.runAsync(() -> resume(isForced), threads)
+    return CompletableFuture.supplyAsync(hasUsedArchive::getAsBoolean, threads)
+        .thenCompose(
+            hasUsed -> hasUsed ? CompletableFuture.completedFuture(true) : isAnyNodeClosed())
+        .thenAcceptAsync(
+            isOwnArchive -> {
+              if (!isOwnArchive) {
+                requireNoOtherClusterClosed();
+              }
+              resume(isForced);
+            },
+            threads)
         .thenCompose(resumed -> nodes.announceEnd())
         .thenApplyAsync(
             reports -> {
@@ -153,6 +163,25 @@ public final class OrderlyStop {
               return Done.done();
             },
             threads);
+  }
+
+  private CompletableFuture<Boolean> isAnyNodeClosed() {
+    return nodes.survey().thenApply(all -> all.stream().anyMatch(it -> it.refusal().isPresent()));
+  }
+
+  /**
+   * A promoted or restored cluster may have been started with the former cluster's location. An
+   * {@code open} there would reopen the former cluster, so that both would accept writes.
+   */
+  private void requireNoOtherClusterClosed() {
+    if (stops.promotion().isPresent() || stops.finalSegment().isPresent()) {
+      throw stops
+          .archive()
+          .refused(
+              "was closed by another cluster, or by its standby. This cluster accepts writes, and"
+                  + " this node has never used that archive, so nothing was changed. Give this"
+                  + " cluster a new pekko-raft.archive.location.");
+    }
   }
 
   /** Leaves the final segment of a promotion as it is. The nodes then say why they stay closed. */

@@ -116,6 +116,8 @@ class OrderlyStopTest {
     }
     start("standby"); // The operator has forgotten to change the archive's location.
     write(5);
+    assertThat(ctl("open --force").exits(1).err()).contains("was closed by another cluster");
+    assertThat(stops.promotion()).as("what keeps the former cluster closed").isPresent();
 
     // The shutdown of all nodes has archived the second event and the second command.
     for (var name : NODES) {
