@@ -8,9 +8,9 @@ import io.pekkoraft.internal.ops.adminapi.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.ops.status.ClusterDiagnosis;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
@@ -58,11 +58,17 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
               + " declare-lost`.";
       return show(plan, () -> println(advice));
     }
-    var warning = "The nodes " + lost + " must never run with their data directories again.";
+    var warnings = new ArrayList<String>();
+    if (!lost.isEmpty()) {
+      warnings.add("The nodes " + lost + " must never run with their data directories again.");
+    }
+    warnings.add(
+        "All other replicas of these groups are deleted, before the chosen ones have been copied."
+            + " To keep one as a fallback, first stop its node and copy its data directory.");
     var recovery =
         new Recovery(
             plan,
-            lost.isEmpty() ? List.of() : List.of(warning),
+            warnings,
             () -> PlacementCommands.change(this, "recover", new RecoverRequest(lost, plan.id())),
             "The groups are being restored. `ctl placement --wait` waits until they have all their"
                 + " replicas again; add nodes if too few are left. Shards and singletons follow"

@@ -151,6 +151,11 @@ public record Coordination(ObjectStore store) {
                 + " can't reach the archive. Stop its nodes.");
       }
       if (!losses.isEmpty()) {
+        warnings.add(
+            "The new cluster's fencing tokens and offsets begin at "
+                + cluster.time()
+                + ", by this machine's clock. If the former cluster's clocks showed a later time"
+                + " when it accepted its last write, the lost writes may have had higher ones.");
         warnings.add(REPEAT_ERASURES);
       }
       return warnings;
