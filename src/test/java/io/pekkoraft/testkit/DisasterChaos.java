@@ -3,12 +3,16 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.RestorePoint;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -86,7 +90,7 @@ public final class DisasterChaos {
 
   private void runProcedure() {
     var cluster = operator.current();
-    switch (random.nextInt(13)) {
+    switch (random.nextInt(16)) {
       case 0, 1, 2 -> failOverAsPlanned(cluster);
       case 3, 4 -> failOverByForce(cluster);
       case 5, 6 -> abandonFailover();
@@ -94,6 +98,8 @@ public final class DisasterChaos {
       case 9 -> restore(cluster);
       case 10 -> promoteTwoStandbys(cluster);
       case 11 -> pauseStandby(cluster);
+      case 12 -> backUpAndRestore(cluster);
+      case 13, 14 -> inspectArchive(cluster);
       default -> IntStream.range(0, 4).forEach(count -> step(this::anyCommand));
     }
     pause(3);
@@ -234,15 +240,76 @@ public final class DisasterChaos {
         } catch (BackupException e) {
           return;
         }
-      } else if (isLocal) {
+      } else {
         options =
             new SimulatedStandby.Options(
-                options.groups(), options.end(), false, Optional.empty(), true);
+                options.groups(),
+                options.end(),
+                options.meetsInArchive() && !isLocal,
+                Optional.empty(),
+                chance(0.4) ? offsetAt(cluster, time) : Optional.empty(),
+                isLocal);
       }
-      var restore = begin(cluster, options);
-      step(() -> CompletableFuture.completedFuture(restore));
-      startSuccessor(restore);
+      restore(cluster, options);
     }
+  }
+
+  private void restore(DisasterCluster cluster, SimulatedStandby.Options options) {
+    var restore = begin(cluster, options);
+    step(() -> CompletableFuture.completedFuture(restore));
+    startSuccessor(restore);
+  }
+
+  private static Optional<Long> offsetAt(DisasterCluster cluster, Instant time) {
+    try {
+      return Optional.of(
+          new Archive(cluster.archive.store()).planner().to(RestorePoint.at(time)).offset());
+    } catch (BackupException e) {
+      return Optional.empty();
+    }
+  }
+
+  private void backUpAndRestore(DisasterCluster cluster) {
+    var backups = new ArrayList<SimulatedStandby.Backup>();
+    step(() -> operator.backUp(cluster).thenAccept(backups::add));
+    pause(3);
+    if (!backups.isEmpty()) {
+      var groups = optionsFor(cluster, Optional.empty()).groups();
+      restore(
+          cluster,
+          SimulatedStandby.Options.ofBackup(hosts.anyOf(backups), groups, random.nextBoolean()));
+    }
+  }
+
+  /**
+   * The commands that read the archive while the cluster goes on. Some times are not restorable.
+   */
+  private void inspectArchive(DisasterCluster cluster) {
+    step(() -> requireNoFalseAlarm(operator.verify(cluster, /* isDrill= */ false)));
+    step(() -> requireNoFalseAlarm(operator.verify(cluster, /* isDrill= */ true)));
+    var time =
+        hosts
+            .wallTime()
+            .minus(hosts.upTo(Duration.ofSeconds(hosts.anyOf(List.of(2, 10, 40)))))
+            .truncatedTo(ChronoUnit.MILLIS);
+    cluster
+        .oracle
+        .lastEntityBefore(time)
+        .ifPresent(id -> step(() -> requireNoFalseAlarm(operator.readEntity(cluster, id, time))));
+  }
+
+  /** In a run without faults, no command may call the archive damaged. */
+  private CompletableFuture<?> requireNoFalseAlarm(CompletableFuture<?> command) {
+    return command.whenComplete(
+        (result, failure) -> {
+          var cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          if (faultRate == 0
+              && cause instanceof BackupException e
+              && e.reason() == BackupException.Reason.DAMAGED) {
+            hosts.fail(
+                "A command reports damage, although no fault has occurred: " + e.getMessage());
+          }
+        });
   }
 
   private void promoteTwoStandbys(DisasterCluster cluster) {

@@ -9,7 +9,9 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.ops.erasure.ClusterErasure;
+import io.pekkoraft.internal.recovery.archive.Damage;
 import io.pekkoraft.internal.recovery.archive.SimulatedArchive;
+import io.pekkoraft.internal.recovery.backup.SimulatedBackupStream;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -265,16 +267,13 @@ final class DisasterCluster {
   }
 
   /** Sends a command to any host. The result fails if that host stops before it has answered. */
-  private CompletableFuture<?> ctl(
-      String command, Function<io.pekkoraft.internal.node.Node, CompletionStage<?>> send) {
+  private <R> CompletableFuture<R> ctl(
+      String command, Function<io.pekkoraft.internal.node.Node, CompletionStage<R>> send) {
     var host = anyHost();
     var process = host.process();
     hosts.record("OPERATOR ctl " + command + " on " + host);
-    CompletableFuture<Object> result =
-        host.request(
-            () ->
-                send.apply(io.pekkoraft.internal.node.Node.get(process.system()))
-                    .thenApply(it -> (Object) it));
+    var result =
+        host.request(() -> send.apply(io.pekkoraft.internal.node.Node.get(process.system())));
     failWhenKilled(process, result);
     return result.whenComplete(
         (done, failure) ->
@@ -308,6 +307,18 @@ final class DisasterCluster {
 
   CompletableFuture<?> requestBase() {
     return ctl("request-base", node -> node.archive().orElseThrow().requestBase());
+  }
+
+  /** The node's part of {@code ctl backup}. The result is the stream that the node sends. */
+  CompletableFuture<byte[]> streamBackup() {
+    return ctl("backup", node -> SimulatedBackupStream.read(World.currentNode().system()));
+  }
+
+  /** Tells the archiver of damage that a command has found. */
+  void reportDamage(Damage damage) {
+    ctl(
+        "reports damage",
+        node -> node.archive().orElseThrow().reportDamage(damage).thenRun(() -> {}));
   }
 
   /** Writes a customer's secret. The result is a task that runs {@code ctl erase} for it. */

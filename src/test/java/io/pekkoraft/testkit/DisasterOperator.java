@@ -2,12 +2,21 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.Damage;
+import io.pekkoraft.internal.recovery.archive.ScratchRestore;
+import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.BackupWriter;
+import io.pekkoraft.internal.recovery.backup.Scratch;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * An operator with the guide {@code disaster-recovery.md}, and all clusters and standbys of one
@@ -36,7 +46,9 @@ final class DisasterOperator {
 
   private final Map<SimulatedStandby, DisasterCluster> successors = new HashMap<>();
   private final Path root;
+  private final List<SimulatedCommand<?>> inspections = new ArrayList<>();
   private int createdStandbys;
+  private int createdBackups;
 
   /** How far the clocks of the next successor are ahead. */
   Duration successorClockSkew = Duration.ZERO;
@@ -74,6 +86,7 @@ final class DisasterOperator {
                 hosts.runFor(Duration.ZERO); // Throws if the last check has failed.
               } finally {
                 operator.standbys.forEach(SimulatedStandby::stop);
+                operator.inspections.forEach(SimulatedCommand::kill);
               }
             });
       } finally {
@@ -126,6 +139,89 @@ final class DisasterOperator {
     standbys.add(standby);
     standby.start();
     return standby;
+  }
+
+  /**
+   * Runs {@code ctl backup}. The command may fail, but a backup that it has written must pass
+   * {@code backup verify --restore}.
+   */
+  CompletableFuture<SimulatedStandby.Backup> backUp(DisasterCluster cluster) {
+    var directory = root.resolve("backup-" + ++createdBackups);
+    return cluster
+        .streamBackup()
+        .thenApply(
+            stream -> {
+              try {
+                new BackupWriter(directory, Long.MAX_VALUE, progress -> {}, () -> false)
+                    .write(() -> new ByteArrayInputStream(stream));
+                var backup = BackupDirectory.open(directory);
+                backup.verify(progress -> {});
+                newScratchRestore().drill(backup);
+                return new SimulatedStandby.Backup(backup.store(), backup.folder());
+              } catch (RuntimeException e) {
+                hosts
+                    .world()
+                    .fail(new AssertionError("The backup of " + cluster + " is unusable.", e));
+                throw e;
+              }
+            });
+  }
+
+  /** Runs {@code backup verify} on an archive; with {@code --restore} if it is a drill. */
+  CompletableFuture<?> verify(DisasterCluster cluster, boolean isDrill) {
+    hosts.record("OPERATOR backup verify for " + cluster + (isDrill ? " --restore" : ""));
+    var scratch = newScratchRestore();
+    return inspect(
+        cluster,
+        archive ->
+            isDrill
+                ? scratch.drill(archive, hosts::wallTime)
+                : archive.planner().verify(progress -> {}));
+  }
+
+  /**
+   * Reads an entity from the archive as of a time after its event was acknowledged. The command may
+   * refuse that time, but must not deny that the entity existed.
+   */
+  CompletableFuture<?> readEntity(DisasterCluster cluster, String id, Instant time) {
+    hosts.record("OPERATOR reads " + id + " as of " + time + " from the archive of " + cluster);
+    var scratch = newScratchRestore();
+    var damage = new ArrayList<Damage>();
+    return inspect(
+            cluster,
+            archive ->
+                scratch.entity(
+                    archive.planner().reportingTo(damage::add), id, time, Long.MAX_VALUE))
+        .whenComplete(
+            (entity, failure) -> {
+              damage.forEach(cluster::reportDamage);
+              if (failure instanceof BackupException
+                  && failure.getMessage().contains("has no entity")) {
+                hosts.fail(
+                    "The archive of "
+                        + cluster
+                        + " lacks the acknowledged "
+                        + id
+                        + " at "
+                        + time
+                        + ".");
+              }
+            });
+  }
+
+  private <R> CompletableFuture<R> inspect(DisasterCluster cluster, Function<Archive, R> body) {
+    var command =
+        new SimulatedCommand<R>(
+            hosts,
+            "inspection-" + inspections.size(),
+            own -> body.apply(new Archive(cluster.connect(own, cluster.archive.store(), 1))));
+    inspections.add(command);
+    return command.result();
+  }
+
+  private ScratchRestore newScratchRestore() {
+    var files = new SimulatedFiles(hosts.world().random(), () -> false, () -> false);
+    return new ScratchRestore(new Scratch(files, Path.of("/scratch"), bytes -> {}), progress -> {});
   }
 
   /** Starts a standby, and requires that its nodes follow the archive. */

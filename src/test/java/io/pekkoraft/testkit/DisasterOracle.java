@@ -200,6 +200,13 @@ final class DisasterOracle {
 
   // What the commands say.
 
+  /** The entity whose event was the last to be acknowledged before a time. */
+  Optional<String> lastEntityBefore(Instant time) {
+    return events.keySet().stream()
+        .filter(id -> events.get(id).isBefore(time))
+        .reduce((earlier, later) -> later);
+  }
+
   /** Begins to judge the commands for one standby or restore of this cluster. */
   Failover watch(String standby) {
     failovers.add(new Failover(standby));

@@ -61,6 +61,12 @@ class DisasterSimulationTest {
   }
 
   @Test
+  @DisplayName("a sound archive passes its checks, and a backup has all writes before its time")
+  void backupAndDrill() {
+    DisasterStories.backupAndDrill(1);
+  }
+
+  @Test
   @DisplayName("random commands and faults break no rule, and a seed always gives the same run")
   void chaos() {
     assertThat(DisasterChaos.run(1).hash()).isEqualTo(DisasterChaos.run(1).hash());

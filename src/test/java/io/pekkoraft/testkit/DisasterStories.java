@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.internal.cluster.placement.Placement;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
@@ -129,6 +130,33 @@ public final class DisasterStories {
           var options = SimulatedStandby.Options.ofBackup(cluster, 2, /* isLocal= */ false);
           cluster.destroy();
           operator.finish(operator.begin(cluster, options.orElseThrow()));
+        });
+  }
+
+  /** The operator checks the archive, takes a backup with {@code ctl backup}, and restores it. */
+  public static void backupAndDrill(long seed) {
+    DisasterOperator.run(
+        seed,
+        2,
+        operator -> {
+          var cluster = operator.current();
+          operator.hosts.runFor(Duration.ofSeconds(3));
+          var time = operator.hosts.wallTime().truncatedTo(ChronoUnit.MILLIS);
+          operator.hosts.runFor(Duration.ofSeconds(4));
+          var id = cluster.oracle.lastEntityBefore(time).orElseThrow();
+          operator.require("the read of " + id, operator.readEntity(cluster, id, time));
+          operator.require("backup verify", operator.verify(cluster, /* isDrill= */ false));
+          operator.require("the restore drill", operator.verify(cluster, /* isDrill= */ true));
+          operator.hosts.await(
+              "all nodes show the drill",
+              () ->
+                  cluster.hosts.all().stream()
+                      .allMatch(it -> it.archiveStatus().lastDrill().isPresent()));
+          var backup = operator.require("ctl backup", operator.backUp(cluster));
+          cluster.destroy();
+          operator.finish(
+              operator.begin(
+                  cluster, SimulatedStandby.Options.ofBackup(backup, 2, /* isLocal= */ true)));
         });
   }
 

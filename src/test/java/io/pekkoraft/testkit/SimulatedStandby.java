@@ -63,18 +63,20 @@ final class SimulatedStandby {
    * @param groups the number of event groups of the new cluster
    * @param end the time to restore; empty to follow the archive
    * @param meetsInArchive false to pass a new location as {@code --coordination}
-   * @param backup the folder of a base backup that is restored as a single backup, whose time is
-   *     {@code end}; empty to read the archive
+   * @param backup a single backup to restore, whose time is {@code end}; empty to read the archive
+   * @param offset the last offset before {@code end}, to pass it as {@code --offset} instead of the
+   *     time
    * @param isLocal whether one command writes all directories
    */
   record Options(
       int groups,
       Optional<Instant> end,
       boolean meetsInArchive,
-      Optional<String> backup,
+      Optional<Backup> backup,
+      Optional<Long> offset,
       boolean isLocal) {
     Options(int groups, Optional<Instant> end, boolean meetsInArchive) {
-      this(groups, end, meetsInArchive, Optional.empty(), false);
+      this(groups, end, meetsInArchive, Optional.empty(), Optional.empty(), false);
     }
 
     /** Restores the last base backup of a cluster as a single backup; empty if it has none. */
@@ -84,14 +86,22 @@ final class SimulatedStandby {
           .filter(file -> file.contains("/base-"))
           .reduce((earlier, later) -> later)
           .map(file -> file.substring(0, file.length() - BackupDirectory.CHECKSUMS.length()))
-          .map(
-              folder ->
-                  new Options(
-                      groups,
-                      Optional.of(new BackupDirectory(store, folder).info().time()),
-                      false,
-                      Optional.of(folder),
-                      isLocal));
+          .map(folder -> ofBackup(new Backup(store, folder), groups, isLocal));
+    }
+
+    static Options ofBackup(Backup backup, int groups, boolean isLocal) {
+      var time = new BackupDirectory(backup.store(), backup.folder()).info().time();
+      return new Options(
+          groups, Optional.of(time), false, Optional.of(backup), Optional.empty(), isLocal);
+    }
+  }
+
+  /** The location of a single backup. */
+  record Backup(ObjectStore store, String folder) {
+    /** Leaves out the store, because the path of a temporary directory differs in each run. */
+    @Override
+    public String toString() {
+      return folder.isEmpty() ? "the result of ctl backup" : folder;
     }
   }
 
@@ -149,13 +159,17 @@ final class SimulatedStandby {
     }
 
     private RestoreSource sourceFor(SimulatedCommand<?> own) {
-      var store = source.connect(own, source.archive.store(), INTERLEAVING_OF_NODES);
+      var location = options.backup().map(Backup::store).orElse(source.archive.store());
+      var store = source.connect(own, location, INTERLEAVING_OF_NODES);
       return options.backup().isPresent()
-          ? new SingleBackup(new BackupDirectory(store, options.backup().get()))
+          ? new SingleBackup(new BackupDirectory(store, options.backup().get().folder()))
           : new ArchiveTail(new Archive(store));
     }
 
     private Optional<RestorePoint> point() {
+      if (options.offset().isPresent()) {
+        return options.offset().map(RestorePoint.AtOffset::new);
+      }
       return options
           .end()
           .map(

@@ -78,7 +78,7 @@ public final class RollForward {
   }
 
   /** The offset of the last write that is restored. */
-  long offset() {
+  public long offset() {
     return end.offset();
   }
 

@@ -1,0 +1,57 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.internal.recovery.backup.Frame.Kind;
+import java.io.ByteArrayOutputStream;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Stands in for {@link BackupStream} on a simulated node. That class blocks its reader in real
+ * time, which would stop the simulation. This one collects the same frames from the production
+ * {@link BackupSource} without blocking, and fails where the real stream would begin again.
+ */
+public final class SimulatedBackupStream {
+  private final BackupSource source;
+  private final ByteArrayOutputStream frames = new ByteArrayOutputStream();
+
+  private SimulatedBackupStream(BackupSource source) {
+    this.source = source;
+  }
+
+  /** Takes a backup on a node, and completes with the bytes that a {@link BackupWriter} reads. */
+  public static CompletableFuture<byte[]> read(ActorSystem<?> system) {
+    var node = BackupNode.get(system);
+    Optional<BackupScope> scope = node.eventGroups().map(BackupScope::of);
+    return BackupSource.open(system, node, scope, /* isForArchive= */ false, () -> false)
+        .thenCompose(source -> new SimulatedBackupStream(source).readAll());
+  }
+
+  private CompletableFuture<byte[]> readAll() {
+    var files = source.files();
+    return source
+        .next(files.get(0))
+        .thenAccept(manifest -> add(new Frame(Kind.MANIFEST, manifest)))
+        .thenCompose(done -> readFiles(files.subList(1, files.size())))
+        .whenComplete((bytes, failure) -> source.close());
+  }
+
+  private CompletableFuture<byte[]> readFiles(List<String> files) {
+    if (files.isEmpty()) {
+      return CompletableFuture.completedFuture(frames.toByteArray());
+    }
+    return source
+        .next(files.get(0))
+        .thenCompose(
+            chunk -> {
+              var hasEnded = chunk.size() == 0;
+              add(hasEnded ? Frame.of(Kind.END_OF_FILE) : new Frame(Kind.DATA, chunk));
+              return readFiles(hasEnded ? files.subList(1, files.size()) : files);
+            });
+  }
+
+  private void add(Frame frame) {
+    frames.writeBytes(frame.encode().array());
+  }
+}
