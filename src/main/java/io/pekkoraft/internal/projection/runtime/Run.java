@@ -70,7 +70,7 @@ import scala.concurrent.ExecutionContextExecutor;
  * So a stage that fails only completes the stream, which then drains, and the run fails afterwards.
  *
  * <p>The stream and all steps run on {@link #executor}, because they call the application's code.
- * Thread-safe.
+ * {@link RunState} lists the states, and says which thread changes them. Thread-safe.
  */
 final class Run<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(Run.class);
@@ -101,13 +101,7 @@ final class Run<O, E> {
    */
   private final Queue<KillSwitch> streams = new ConcurrentLinkedQueue<>();
 
-  // Each of these happens at most once in a run.
-  private final CompletableFuture<InstanceRun> registered = new CompletableFuture<>();
-  private final CompletableFuture<Processing.Started<E>> handlerCreated = new CompletableFuture<>();
-  private final CompletableFuture<Processing.Started<E>> handlerStarted = new CompletableFuture<>();
-  private final CompletableFuture<Done> stopRequested = new CompletableFuture<>();
-  private final CompletableFuture<Throwable> firstFailure = new CompletableFuture<>();
-  private final CompletableFuture<Throwable> initialOffsetFailure = new CompletableFuture<>();
+  private final RunState<E> runState = new RunState<>();
 
   /** The stream leaves it here for the end of the run. See {@link #awaited}. */
   private final AtomicReference<CompletionStage<?>> lastCall =
@@ -149,7 +143,6 @@ final class Run<O, E> {
             dropped,
             start -> gaps.record(id.key(), start));
     this.executor = RaftDispatchers.projections(system);
-    stopRequested.thenRun(dropped::stop);
   }
 
   // The sequence
@@ -170,7 +163,8 @@ final class Run<O, E> {
     return Source.completionStageSource(opened)
         .via(endingOnFailure())
         .concatLazy(
-            Source.lazySource(() -> failure().map(Source::<Done>failed).orElseGet(Source::empty)))
+            Source.lazySource(
+                () -> runState.failure().map(Source::<Done>failed).orElseGet(Source::empty)))
         .watchTermination(
             (unused, drained) ->
                 drained
@@ -190,10 +184,13 @@ final class Run<O, E> {
     }
     offsets.learn(begunIn);
     return register(List.of())
-        .thenAccept(it -> registered.complete(new InstanceRun(stored, id.key(), generation(), it)))
-        .thenComposeAsync(done -> storeInitialOffset(), executor)
-        .thenComposeAsync(done -> startHandler(isStepwise), executor)
-        .thenComposeAsync(this::openSource, executor);
+        .thenComposeAsync(
+            registration -> {
+              runState.registered(new InstanceRun(stored, id.key(), generation(), registration));
+              return storeInitialOffset();
+            },
+            executor)
+        .thenComposeAsync(postponed -> startHandler(isStepwise, postponed), executor);
   }
 
   private long generation() {
@@ -237,11 +234,13 @@ final class Run<O, E> {
 
   /**
    * An empty answer is stored too, because the former offset table may be gone at the next start.
+   *
+   * @return the failure to get the offset, if {@link #postponeIfSlicesMayMove} has postponed it
    */
-  private CompletionStage<?> storeInitialOffset() {
+  private CompletionStage<Optional<Throwable>> storeInitialOffset() {
     var isNew = begunIn.offsets().isEmpty() && begunIn.header().origin() != Origin.REBUILT;
     if (!isNew || source.initialOffset().isEmpty()) {
-      return CompletableFuture.completedStage(Done.done());
+      return CompletableFuture.completedStage(Optional.empty());
     }
     var ask = source.initialOffset().get();
     return onExecutor(ask)
@@ -250,7 +249,8 @@ final class Run<O, E> {
               if (failure != null) {
                 return postponeIfSlicesMayMove(failure);
               }
-              return initial.isPresent() ? saveInitial(initial.get()) : saveBeginning();
+              var saved = initial.isPresent() ? saveInitial(initial.get()) : saveBeginning();
+              return saved.thenApply(done -> Optional.<Throwable>empty());
             },
             executor)
         .thenCompose(stored -> stored);
@@ -260,7 +260,7 @@ final class Run<O, E> {
    * An instance that takes over slices needs no initial offset, and the former offset table may be
    * long gone. A handover ends the run, so the failure matters only if an envelope arrives first.
    */
-  private CompletionStage<Done> postponeIfSlicesMayMove(Throwable failure) {
+  private CompletionStage<Optional<Throwable>> postponeIfSlicesMayMove(Throwable failure) {
     return stored
         .state(Optional.empty())
         .thenApply(
@@ -268,8 +268,7 @@ final class Run<O, E> {
               if (state.instances().stream().allMatch(it -> it.ownership().shares().isEmpty())) {
                 throw new CompletionException(Causes.unwrapped(failure));
               }
-              initialOffsetFailure.complete(Causes.unwrapped(failure));
-              return Done.done();
+              return Optional.of(Causes.unwrapped(failure));
             });
   }
 
@@ -291,16 +290,22 @@ final class Run<O, E> {
         .thenApply(done -> Done.done());
   }
 
-  private CompletionStage<Processing.Started<E>> startHandler(boolean isStepwise) {
+  private CompletionStage<Source<Done, NotUsed>> startHandler(
+      boolean isStepwise, Optional<Throwable> initialOffsetFailure) {
     var handler = processing.create(this, isStepwise);
-    handlerCreated.complete(handler);
+    runState.handlerCreated(handler);
     return handler
         .start()
-        .thenApply(done -> handlerStarted.complete(handler))
-        .thenApply(it -> handler);
+        .thenComposeAsync(
+            done -> {
+              runState.handlerStarted();
+              return openSource(handler, initialOffsetFailure);
+            },
+            executor);
   }
 
-  private CompletionStage<Source<Done, NotUsed>> openSource(Processing.Started<E> handler) {
+  private CompletionStage<Source<Done, NotUsed>> openSource(
+      Processing.Started<E> handler, Optional<Throwable> initialOffsetFailure) {
     kafka.begin(source.provider());
     return source
         .open()
@@ -311,7 +316,7 @@ final class Run<O, E> {
                     .addAttributes(Attributes.apply(intake))
                     .via(untilStopped())
                     .filter(this::isNew)
-                    .map(this::receive)
+                    .map(envelope -> receive(envelope, initialOffsetFailure))
                     .filter(this::isVerified)
                     .via(endingOnFailure())
                     .via(handler.flow()),
@@ -343,9 +348,9 @@ final class Run<O, E> {
     return offsets.receive(partitions, envelope);
   }
 
-  private Received<E> receive(E envelope) {
-    if (initialOffsetFailure.isDone()) {
-      throw new CompletionException(initialOffsetFailure.join());
+  private Received<E> receive(E envelope, Optional<Throwable> initialOffsetFailure) {
+    if (initialOffsetFailure.isPresent()) {
+      throw new CompletionException(initialOffsetFailure.get());
     }
     tell(observer -> observer.beforeProcess(id, envelope));
     return intake.receive(envelope);
@@ -376,7 +381,8 @@ final class Run<O, E> {
     stop();
     // Scala's futures box an Error, whose text the operator would then not see.
     var cause =
-        failure()
+        runState
+            .failure()
             .filter(Causes.of(streamFailure)::contains)
             .orElse(Causes.unwrapped(streamFailure));
     return ended(opened)
@@ -403,8 +409,8 @@ final class Run<O, E> {
 
   /** A handler that has failed to start is stopped too. */
   private CompletionStage<Done> stopHandler() {
-    return handlerCreated.isDone()
-        ? handlerCreated.join().stop()
+    return runState.handler().isPresent()
+        ? runState.handler().get().stop()
         : CompletableFuture.completedStage(Done.done());
   }
 
@@ -416,19 +422,21 @@ final class Run<O, E> {
 
   /** Passes a newer stored state on. The result completes when the work for it is done. */
   CompletableFuture<?> observe(ProjectionState state) {
-    return handlerStarted.isDone() && !isStopping()
+    return runState.phase() == RunState.Phase.STREAMING && !isStopping()
         ? failingRun(onExecutor(() -> upkeep(state))).toCompletableFuture()
         : CompletableFuture.completedFuture(Done.done());
   }
 
   private CompletionStage<Done> upkeep(ProjectionState state) {
     dropped.observe(state);
-    return handlerStarted.join().observe(state).thenApply(result -> Done.done());
+    return runState.handler().orElseThrow().observe(state).thenApply(result -> Done.done());
   }
 
   /** Takes no further envelope, and stores the offset of those that are processed. */
   void stop() {
-    stopRequested.complete(Done.done());
+    if (runState.stop()) {
+      dropped.stop();
+    }
     streams.forEach(KillSwitch::shutdown);
   }
 
@@ -451,7 +459,7 @@ final class Run<O, E> {
    * Whether the run's stream was killed. A handler or a source may fail with the same exceptions.
    */
   boolean isOwnAbruptEnd(Throwable cause) {
-    return !failure().equals(Optional.of(cause))
+    return !runState.failure().equals(Optional.of(cause))
         && (cause instanceof AbruptStageTerminationException
             || cause instanceof AbruptTerminationException);
   }
@@ -459,11 +467,11 @@ final class Run<O, E> {
   // For the processing
 
   InstanceRun instance() {
-    return registered.getNow(null);
+    return runState.instance();
   }
 
   boolean isStopping() {
-    return stopRequested.isDone();
+    return runState.isStopping();
   }
 
   /**
@@ -576,7 +584,7 @@ final class Run<O, E> {
             new PFBuilder<Throwable, Graph<SourceShape<T>, NotUsed>>()
                 .matchAny(
                     cause -> {
-                      firstFailure.complete(Causes.unwrapped(cause));
+                      runState.fail(Causes.unwrapped(cause));
                       return Source.empty();
                     })
                 .build());
@@ -587,13 +595,9 @@ final class Run<O, E> {
     return work.whenComplete(
         (result, cause) -> {
           if (cause != null) {
-            firstFailure.complete(Causes.unwrapped(cause));
+            runState.fail(Causes.unwrapped(cause));
             stop();
           }
         });
-  }
-
-  private Optional<Throwable> failure() {
-    return Optional.ofNullable(firstFailure.getNow(null));
   }
 }
