@@ -11,6 +11,7 @@ final class ReleaseMutants {
   private static final String SWITCH = "own: after a rebuild, a reader never sees less than before";
   private static final String SWEPT = "own: exactly the generations that have ended are deleted";
   private static final String COMMITS = "internal/projection/rules/Commits.java";
+  private static final String REGISTRATION = "internal/projection/rules/RegistrationRules.java";
   private static final String RULES = "internal/projection/rules/ProjectionRules.java";
   private static final String GENERATIONS = "internal/projection/rules/Generations.java";
   private static final String REBUILD_RULES = "internal/projection/state/RebuildRules.java";
@@ -34,22 +35,22 @@ final class ReleaseMutants {
             "release: rows with other fields keep their version",
             KEPT,
             Story.GENERATIONS,
-            edit(RULES, "!own.equals(newest)", "false")),
+            edit(REGISTRATION, "!own.equals(newest)", "false")),
         mutant(
             "release: the start of an older release lowers the view's version",
             KEPT,
             Story.GENERATIONS,
-            edit(RULES, "own.version() > newest.version() ? own : newest", "own")),
+            edit(REGISTRATION, "own.version() > newest.version() ? own : newest", "own")),
         mutant(
             "release: a late rollback unprotects a later release",
             KEPT,
             Story.GENERATIONS,
-            edit(RULES, "view.newest().version() > request.version()", "false")),
+            edit(REGISTRATION, "view.newest().version() > request.version()", "false")),
         mutant(
             "rebuild: a frozen generation takes commits",
             SWITCH,
             Story.GENERATIONS,
-            edit(RULES, "header.isFrozen() && !commit.offsets().isEmpty()", "false")),
+            edit(RULES, "generation.header().isFrozen() && !commit.offsets().isEmpty()", "false")),
         mutant(
             "rebuild: the readers switch although the old generation is not frozen",
             SWITCH,

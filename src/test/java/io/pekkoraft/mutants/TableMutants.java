@@ -57,7 +57,10 @@ final class TableMutants {
             "view: a read does not wait while a large change is applied",
             WHOLE,
             Story.LARGE_CHANGES,
-            edit(RULES, "!(read instanceof WatchProjection) && hasUnfinishedChange()", "false")),
+            edit(
+                "internal/projection/rules/LargeChangeRules.java",
+                "!(read instanceof WatchProjection) && isUnfinishedIn(generation)",
+                "false")),
         mutant(
             "view: a page has parts from before and after a large change",
             WHOLE,
@@ -72,7 +75,7 @@ final class TableMutants {
             Story.VIEW_CHANGE,
             edit(
                 RULES,
-                "rules.finishLargeChange().orElseGet(() -> write.decideBy(rules))",
+                "LargeChangeRules.finish(generation).orElseGet(() -> write.decideBy(rules))",
                 "write.decideBy(rules)")),
         mutant(
             "view: an export has the applied part of a large change",

@@ -146,7 +146,7 @@ final class ViewMutants {
             Story.MISSED_REBUILD,
             edit(
                 "internal/projection/rules/ProjectionRules.java",
-                "commit.generation() != header.generation()",
+                "!generation.is(commit.generation())",
                 "false")),
         mutant(
             "projection: a repeated commit is decided anew",

@@ -116,7 +116,7 @@ final class Generations {
     if (!next.exists() || next.generation() == header.generation()) {
       return List.of();
     }
-    var before = ProjectionRules.stateOf(name, store);
+    var before = StoredGeneration.stateOf(name, store);
     var hasStarted = before.in(next.generation()).filter(it -> !Positions.of(it).isEmpty());
     return hasStarted.isPresent() ? List.of() : Positions.sourcesOf(before);
   }

@@ -32,7 +32,7 @@ public record ProjectionContent(ReadHandle handle) {
     }
     return headers.stream()
         .map(Keys::idOf)
-        .map(it -> ProjectionRules.stateOf(it, whole(it).handle))
+        .map(it -> StoredGeneration.stateOf(it, whole(it).handle))
         .filter(
             it ->
                 it.header().exists()
@@ -44,7 +44,7 @@ public record ProjectionContent(ReadHandle handle) {
 
   /** A large change of a view may be committed, and not yet applied. */
   private ProjectionContent whole(String projection) {
-    return new ProjectionContent(ProjectionRules.withWholeChanges(projection, handle));
+    return new ProjectionContent(LargeChangeRules.withWholeChanges(projection, handle));
   }
 
   private Optional<String> projectionFrom(byte[] from) {

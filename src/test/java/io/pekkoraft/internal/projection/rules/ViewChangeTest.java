@@ -234,6 +234,6 @@ class ViewChangeTest {
     var cuts = afterEachBatch(largeCommit(2));
 
     assertThat(cuts.subList(0, cuts.size() - 1))
-        .allMatch(it -> ProjectionRules.list(it).get(0).offsetOf("k").revision() == 1);
+        .allMatch(it -> StoredGeneration.list(it).get(0).offsetOf("k").revision() == 1);
   }
 }

@@ -1,0 +1,43 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.projection.state.Gap;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjection;
+import io.pekkoraft.internal.store.schema.Decision;
+import org.apache.pekko.Done;
+
+/** Stores the state of a projection from an export, unless the projection already exists. */
+record ImportRules(StoredGeneration generation) {
+  Decision<Done> importProjection(ImportProjection request) {
+    var state = request.state();
+    var header = generation.header();
+    var keys = generation.keys();
+    return change -> {
+      if (!header.exists() && state.header().generation() == header.generation()) {
+        generation.putHeader(
+            generation
+                .servedHeader()
+                .withOrigin(state.header().origin())
+                .withPause(state.header().pause()),
+            change);
+        state.view().ifPresent(view -> change.put(keys.view(), ProjectionRecords.encode(view)));
+        state
+            .instances()
+            .forEach(it -> change.put(keys.instance(it.key()), ProjectionRecords.encode(it)));
+        if (!state.gap().equals(Gap.NONE)) {
+          change.put(keys.gap(), ProjectionRecords.encode(state.gap()));
+        }
+        if (!state.formerSources().isEmpty()) {
+          change.put(keys.formerSources(), ProjectionRecords.encodeFeeds(state.formerSources()));
+        }
+        if (state.skips().hasUnlisted()) {
+          change.put(keys.skips(), ProjectionRecords.encode(state.skips()));
+        }
+        for (var offset : state.offsets()) {
+          change.put(
+              keys.offset(offset.key(), offset.isOfPartition()), ProjectionRecords.encode(offset));
+        }
+      }
+      return Done.done();
+    };
+  }
+}

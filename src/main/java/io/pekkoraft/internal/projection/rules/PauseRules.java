@@ -1,0 +1,34 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
+import io.pekkoraft.internal.store.schema.Decision;
+import io.pekkoraft.internal.store.schema.MutationBuilder;
+
+/** Pauses and resumes a projection, or one of its instances in all live generations. */
+record PauseRules(StoredGeneration generation) {
+  Decision<Boolean> setPaused(SetPaused request) {
+    var state = generation.state(request.key());
+    var before = state.pauseOf(request.key());
+    return change -> {
+      if (before.at() != request.basedOn()) {
+        return before.isPaused();
+      }
+      var pause = new Pause(request.isPaused(), change.nextOffset());
+      request
+          .key()
+          .ifPresentOrElse(
+              key -> state.live().forEach(it -> pauseInstance(it, key, pause, change)),
+              () -> generation.putHeader(generation.servedHeader().withPause(pause), change));
+      return pause.isPaused();
+    };
+  }
+
+  private void pauseInstance(
+      ProjectionState state, String key, Pause pause, MutationBuilder change) {
+    change.put(
+        new ProjectionKeys(state.name(), state.header().generation()).instance(key),
+        ProjectionRecords.encode(state.instanceOrNew(key).withPause(pause)));
+  }
+}

@@ -1,0 +1,84 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.projection.state.ProjectionRequestHandler;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.PageSource;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowSample;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.SampleRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchedState;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.ViewState;
+import io.pekkoraft.internal.projection.state.ViewState.Table;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.schema.WriterHandover;
+import java.util.List;
+
+/** Answers the reads of a projection's state, skipped events and rows. */
+record ProjectionReadRules(StoredGeneration generation) implements ProjectionRequestHandler.OfRead {
+  @Override
+  public ProjectionState readProjection(ReadProjection request) {
+    return generation.state(request.key());
+  }
+
+  @Override
+  public WatchedState watchProjection(WatchProjection request) {
+    return new WatchedState(
+        WriterHandover.lastOffset(generation.store()),
+        StoredGeneration.stateOf(generation.name(), generation.store()));
+  }
+
+  @Override
+  public List<Skip> readSkips(ReadSkips request) {
+    return generation.is(request.inGeneration())
+        ? new SkipRules(generation.keys(), generation.store()).list()
+        : List.of();
+  }
+
+  @Override
+  public RowPage readRows(ReadRows request) {
+    return new Rows(generation.keys(), generation.store())
+        .read(request.keys(), sourceOf(RowKeys.tableOf(request.keys().get(0))));
+  }
+
+  @Override
+  public List<RowPage> scanRows(ScanRows request) {
+    request.scans().forEach(it -> it.range().index().ifPresent(this::requireComplete));
+    return new Rows(generation.keys(), generation.store()).scan(request.scans(), this::sourceOf);
+  }
+
+  @Override
+  public RowSample sampleRows(SampleRows request) {
+    var complete = generation.view().orElse(ViewState.EMPTY).indexes().complete();
+    return new RowSample(
+        complete,
+        new Rows(generation.keys(), generation.store())
+            .sample(request.table(), request.isFromEnd()));
+  }
+
+  private PageSource sourceOf(String table) {
+    var state = generation.view().orElse(ViewState.EMPTY);
+    return new PageSource(
+        generation.header().clearedIn(),
+        state.largeChange().number(),
+        state.table(table).map(Table::keyType));
+  }
+
+  private void requireComplete(String index) {
+    if (!generation.view().orElse(ViewState.EMPTY).isComplete(index)) {
+      throw new SequenceConflict(
+          "Index "
+              + index
+              + " of view "
+              + generation.name()
+              + " does not have all rows yet. The view's projection fills it"
+              + " once all nodes that run the projection declare the index. Try again then.");
+    }
+  }
+}
