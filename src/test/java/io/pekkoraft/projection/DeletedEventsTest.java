@@ -192,7 +192,7 @@ class DeletedEventsTest {
     // Its reader must not have later events in its buffer.
     awaitValue(
         () -> PluginStore.get(system).readers().running(),
-        all -> all.stream().noneMatch(it -> it.query().feed().name().equals(name)));
+        all -> all.stream().noneMatch(it -> it.query().firstFeed().name().equals(name)));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.pekkoraft.persistence.javadsl;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
@@ -59,6 +60,23 @@ public interface RaftReadJournal
   static String Identifier() {
     return "pekko-raft.persistence.query";
   }
+
+  /**
+   * The events of several entity types in one range of slices, in the order of their commits.
+   * Unlike a merge of one query for each type, it can resume after the offset of any event.
+   *
+   * @param entityTypes from 1 to 64 different ones. Their order and any repetitions have no effect
+   * @param maxSlice inclusive
+   * @throws IllegalArgumentException if the number of types or the slices are out of range
+   */
+  <E> Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
+      List<String> entityTypes, int minSlice, int maxSlice, Offset offset);
+
+  /** Like {@link #eventsBySlices(List, int, int, Offset)}, as a current query. */
+  <E>
+      Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
+          currentEventsBySlices(
+              List<String> entityTypes, int minSlice, int maxSlice, Offset offset);
 
   /** Like {@link #eventsByTag}, for the events of all persistence ids. */
   Source<EventEnvelope, NotUsed> allEvents(Offset offset);

@@ -18,6 +18,7 @@ import org.apache.pekko.persistence.query.typed.scaladsl.EventsBySliceQuery;
 import org.apache.pekko.persistence.query.typed.scaladsl.LoadEventQuery;
 import org.apache.pekko.stream.scaladsl.Source;
 import scala.Option;
+import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
 
 /**
@@ -51,6 +52,22 @@ public interface RaftReadJournal
   static String Identifier() {
     return "pekko-raft.persistence.query";
   }
+
+  /**
+   * The events of several entity types in one range of slices, in the order of their commits.
+   * Unlike a merge of one query for each type, it can resume after the offset of any event.
+   *
+   * @param entityTypes from 1 to 64 different ones. Their order and any repetitions have no effect
+   * @param maxSlice inclusive
+   * @throws IllegalArgumentException if the number of types or the slices are out of range
+   */
+  <E> Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
+      Seq<String> entityTypes, int minSlice, int maxSlice, Offset offset);
+
+  /** Like {@link #eventsBySlices(Seq, int, int, Offset)}, as a current query. */
+  <E>
+      Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
+          currentEventsBySlices(Seq<String> entityTypes, int minSlice, int maxSlice, Offset offset);
 
   /** Like {@link #eventsByTag}, for the events of all persistence ids. */
   Source<EventEnvelope, NotUsed> allEvents(Offset offset);

@@ -1,5 +1,6 @@
 package io.pekkoraft.projection.scaladsl;
 
+import io.pekkoraft.internal.projection.runtime.EntityTypesProvider;
 import io.pekkoraft.internal.projection.runtime.EnvelopeSource;
 import io.pekkoraft.internal.projection.runtime.HandlerProcessing;
 import io.pekkoraft.internal.projection.runtime.HandlerProcessing.Mode;
@@ -10,6 +11,9 @@ import io.pekkoraft.internal.projection.view.TableCall;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.projection.View;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.typed.EventEnvelope;
 import org.apache.pekko.projection.ProjectionContext;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.scaladsl.AtLeastOnceFlowProjection;
@@ -116,6 +120,32 @@ public final class RaftProjection {
       Function0<Handler<E>> handler) {
     return create(
         projectionId, sourceProvider, HandlerProcessing.ofSingle(Mode.AT_MOST_ONCE, handler));
+  }
+
+  /**
+   * A source with the events of several entity types in one range of slices, in the order of their
+   * commits. It takes the place of {@code EventSourcedProvider.eventsBySlices}, and continues from
+   * that source's offsets.
+   *
+   * <p>A later release may add a type that has no events before the offsets of the instances. An
+   * instance that would miss earlier events of an added type, or that leaves out one of its types,
+   * fails until the projection is rebuilt.
+   *
+   * @param readJournalPluginId {@code RaftReadJournal.Identifier()}, or the id of another read
+   *     journal of this store
+   * @param entityTypes from 1 to 64 different ones, or the instance fails at its start. Their order
+   *     and any repetitions have no effect
+   * @param maxSlice inclusive
+   * @param <E> a common supertype of the events of all these entity types
+   */
+  public static <E> SourceProvider<Offset, EventEnvelope<E>> eventsBySlices(
+      ActorSystem<?> system,
+      String readJournalPluginId,
+      Seq<String> entityTypes,
+      int minSlice,
+      int maxSlice) {
+    return new EntityTypesProvider<>(
+        system, readJournalPluginId, CollectionConverters.asJava(entityTypes), minSlice, maxSlice);
   }
 
   /**

@@ -22,8 +22,10 @@ record QueryUsage(String query, int readers, long lagMillis) {
   static List<QueryUsage> of(ActorSystem<?> system) {
     var byName = new TreeMap<String, QueryUsage>();
     for (var reader : Plugins.runningReaders(system)) {
-      var name = nameOf(reader.query().feed());
-      byName.merge(name, new QueryUsage(name, 1, reader.lag().toMillis()), QueryUsage::plus);
+      for (var feed : reader.query().feeds()) {
+        var name = nameOf(feed);
+        byName.merge(name, new QueryUsage(name, 1, reader.lag().toMillis()), QueryUsage::plus);
+      }
     }
     return byName.values().stream()
         .sorted(Comparator.comparingLong(QueryUsage::lagMillis).reversed())

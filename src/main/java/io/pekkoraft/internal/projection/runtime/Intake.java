@@ -53,7 +53,7 @@ final class Intake<O, E> implements QueryObserver {
   private final EnvelopeSource<O, E> source;
   private final RunSkips skips;
   private final RecordedSources sources;
-  private final Function<Feed, CompletionStage<List<Share>>> shares;
+  private final Function<List<Feed>, CompletionStage<List<Share>>> shares;
   private final DroppedEntries dropped;
   private final LongFunction<CompletionStage<?>> recordGap;
 
@@ -77,7 +77,7 @@ final class Intake<O, E> implements QueryObserver {
       EnvelopeSource<O, E> source,
       RunSkips skips,
       RecordedSources sources,
-      Function<Feed, CompletionStage<List<Share>>> shares,
+      Function<List<Feed>, CompletionStage<List<Share>>> shares,
       DroppedEntries dropped,
       LongFunction<CompletionStage<?>> recordGap) {
     this.recordGap = recordGap;
@@ -89,13 +89,18 @@ final class Intake<O, E> implements QueryObserver {
   }
 
   @Override
-  public void reads(Feed feed) {
-    sources.add(feed);
+  public void opens(FeedQuery query) {
+    sources.add(query.feeds());
   }
 
   @Override
-  public CompletionStage<List<Share>> sharesOf(Feed feed) {
-    return shares.apply(feed);
+  public void starts() {
+    sources.record();
+  }
+
+  @Override
+  public CompletionStage<List<Share>> sharesOf(List<Feed> feeds) {
+    return shares.apply(feeds);
   }
 
   @Override
@@ -116,7 +121,7 @@ final class Intake<O, E> implements QueryObserver {
   }
 
   @Override
-  public void delivers(Feeds.Element<?> element) {
+  public void delivers(FeedQuery query, Feeds.Element<?> element) {
     var earlier = lastDelivered.getAndSet(element);
     deliveredBytes.addAndGet(element.entry().bytes());
     if (!element.isPlaceToResume()) {

@@ -130,7 +130,8 @@ final class Run<O, E> {
     this.gaps = new Gaps(stored, generation());
     this.kafka = new KafkaCheck(offsets::latest, () -> Stages.await(gaps.recordMissed()));
     this.sources =
-        new RecordedSources(feeds -> failingRun(admit(feeds).thenCompose(done -> register(feeds))));
+        new RecordedSources(
+            (all, added) -> failingRun(admit(added).thenCompose(done -> register(all))));
     this.dropped = new DroppedEntries(this);
     this.skips =
         new RunSkips(id, begunIn.skips().orderOf(id.key()), ClusterClock.get(system), events);
@@ -139,7 +140,7 @@ final class Run<O, E> {
             source,
             skips,
             sources,
-            feed -> failingRun(sharesOf(feed)),
+            feeds -> failingRun(sharesOf(feeds)),
             dropped,
             start -> gaps.record(id.key(), start));
     this.executor = RaftDispatchers.projections(system);
@@ -197,9 +198,14 @@ final class Run<O, E> {
     return begunIn.header().generation();
   }
 
-  /** Only the last of the feeds is new. */
+  /** One feed at a time, because the check of one may store a gap that covers the next. */
   private CompletionStage<Done> admit(List<Feed> feeds) {
-    return gaps.admit(begunIn, id.key(), feeds.get(feeds.size() - 1), source.acceptsGap());
+    var admitted = CompletableFuture.completedStage(Done.done());
+    for (var feed : feeds) {
+      admitted =
+          admitted.thenCompose(done -> gaps.admit(begunIn, id.key(), feed, source.acceptsGap()));
+    }
+    return admitted;
   }
 
   private CompletionStage<Registration> register(List<Feed> feeds) {
@@ -218,8 +224,9 @@ final class Run<O, E> {
    * The slices that the store has given to a query. If it has moved any, the offset from which the
    * source has begun is outdated, and another run must follow.
    */
-  private CompletionStage<List<Share>> sharesOf(Feed feed) {
-    sources.add(feed);
+  private CompletionStage<List<Share>> sharesOf(List<Feed> query) {
+    sources.add(query);
+    sources.record();
     return sources
         .recorded()
         .thenCompose(feeds -> readState())
@@ -228,7 +235,8 @@ final class Run<O, E> {
               if (Orders.requireRestart(begunIn, state, id.key())) {
                 throw new Interrupted();
               }
-              return state.instanceOrNew(id.key()).sharesOf(feed);
+              var instance = state.instanceOrNew(id.key());
+              return query.stream().flatMap(feed -> instance.sharesOf(feed).stream()).toList();
             });
   }
 

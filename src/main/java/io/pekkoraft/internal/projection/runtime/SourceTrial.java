@@ -73,7 +73,7 @@ final class SourceTrial<O, E> implements QueryObserver {
       throw new IllegalStateException("The source does not pass its offset on to its query.");
     }
     openQueries.incrementAndGet();
-    return new FeedQuery(live.feed(), live.numbers(), live.after(), live.seen(), false);
+    return new FeedQuery(live.feeds(), live.numbers(), live.after(), live.seen(), false);
   }
 
   @Override
@@ -84,8 +84,8 @@ final class SourceTrial<O, E> implements QueryObserver {
   }
 
   @Override
-  public CompletionStage<List<Share>> sharesOf(Feed feed) {
-    return run.intake.sharesOf(feed);
+  public CompletionStage<List<Share>> sharesOf(List<Feed> feeds) {
+    return run.intake.sharesOf(feeds);
   }
 
   /** The offset that passes a skipped entry must be stored with the record of that. */
@@ -94,9 +94,12 @@ final class SourceTrial<O, E> implements QueryObserver {
     return run.skips.skipsUnreadable(entry, failure, isListed);
   }
 
-  /** The run's own stream has recorded it. */
+  /** The run's own stream has recorded the query. */
   @Override
-  public void reads(Feed feed) {}
+  public void opens(FeedQuery query) {}
+
+  @Override
+  public void starts() {}
 
   @Override
   public CompletionStage<?> reachesGap(long start) {
@@ -104,5 +107,5 @@ final class SourceTrial<O, E> implements QueryObserver {
   }
 
   @Override
-  public void delivers(Feeds.Element<?> element) {}
+  public void delivers(FeedQuery query, Feeds.Element<?> element) {}
 }

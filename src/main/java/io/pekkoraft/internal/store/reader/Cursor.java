@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.reader;
 
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.Watch;
+import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.SequenceRange;
@@ -10,7 +11,7 @@ import java.util.Deque;
 import java.util.LinkedList;
 
 /**
- * The position of a reader in one group, and the entries that it has read ahead.
+ * The position of a reader in one feed of one group, and the entries that it has read ahead.
  *
  * <pre>
  *   delivered │ buffer │ to be fetched │ no entries │ unknown
@@ -26,6 +27,7 @@ final class Cursor {
   private static final int FIRST_PAGE_BYTES = 8 << 10;
 
   final FeedReader reader;
+  final Feed feed;
   final GroupWatch group;
 
   private final Readers readers;
@@ -64,9 +66,10 @@ final class Cursor {
   /** Whether a page may have events whose deletion was acknowledged before the query began. */
   private boolean mayReadStale;
 
-  Cursor(Readers readers, FeedReader reader, FeedQuery rest, GroupWatch group) {
+  Cursor(Readers readers, FeedReader reader, FeedQuery rest, Feed feed, GroupWatch group) {
     this.readers = readers;
     this.reader = reader;
+    this.feed = feed;
     this.group = group;
     this.readTo = rest.after();
     this.numbers = rest.numbers();
@@ -75,7 +78,7 @@ final class Cursor {
   }
 
   int topic() {
-    return Topic.of(reader.query().feed()).hash();
+    return Topic.of(feed).hash();
   }
 
   /**
@@ -203,7 +206,7 @@ final class Cursor {
     var request =
         new Fetch(
             group.slice,
-            reader.query().feed(),
+            feed,
             // A feed of one id is read by its numbers, and not by its offsets.
             hasEntry() ? numbers.after(buffer.getLast().number()) : numbers,
             lastDelivered,

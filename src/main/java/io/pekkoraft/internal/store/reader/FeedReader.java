@@ -23,9 +23,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the groups of one feed by offset. An entry is delivered once no group can have an earlier
- * one. While the consumer works on a chunk, the reader fetches at most one further page of each
- * group. The public methods are thread-safe.
+ * Merges the feeds of a query by offset, with a {@link Cursor} for each feed in each group. An
+ * entry is delivered once no cursor can have an earlier one. While the consumer works on a chunk,
+ * the reader fetches at most one further page for each cursor. The public methods are thread-safe.
  */
 public final class FeedReader {
 
@@ -148,15 +148,18 @@ public final class FeedReader {
   void join(List<GroupWatch> ofFeed) {
     groups = ofFeed;
     for (var group : groups) {
-      var cursor = new Cursor(readers, this, query, group);
-      cursors.add(cursor);
-      group.subscribe(cursor);
+      var ofGroup =
+          query.feeds().stream()
+              .map(feed -> new Cursor(readers, this, query, feed, group))
+              .toList();
+      cursors.addAll(ofGroup);
+      ofGroup.forEach(group::subscribe);
       if (!query.isLive()) {
         check(
             new Watch(group.slice, group.lastOffset(), 0, false),
             progress -> {
               end = Math.max(end, progress.lastOffset());
-              cursor.requireWritesUpTo(progress.lastOffset());
+              ofGroup.forEach(cursor -> cursor.requireWritesUpTo(progress.lastOffset()));
               group.learn(progress);
             });
       }
@@ -165,7 +168,7 @@ public final class FeedReader {
     var seen = query.seen();
     if (!Offsets.isImported(seen)) {
       check(
-          new Fetch(Offsets.sliceOf(seen), query.feed(), query.numbers(), seen, seen, seen, 0),
+          new Fetch(Offsets.sliceOf(seen), query.firstFeed(), query.numbers(), seen, seen, seen, 0),
           page -> {});
     }
     advance();

@@ -97,7 +97,7 @@ public final class Readers {
     host.execute(
         () -> {
           if (!reader.hasEnded()) {
-            reader.join(groupsOf(reader.query().feed()));
+            reader.join(groupsOf(reader.query().firstFeed()));
           }
         });
     return reader;

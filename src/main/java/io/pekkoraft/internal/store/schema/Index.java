@@ -8,7 +8,7 @@ import io.pekkoraft.internal.store.RecordOutput;
  * The orders in which queries read a group. Each event and each change of a durable state has an
  * offset of its own. Offsets ascend in the order of the commits, with gaps, and are never reused.
  */
-enum Index {
+public enum Index {
   /** Events, by the entity type of their persistence id. */
   EVENTS_BY_TYPE('E'),
   EVENTS_BY_TAG('T'),
@@ -54,7 +54,7 @@ enum Index {
   }
 
   /** The name for the entity type, which is empty for an id without a separator. */
-  static String typeOf(String persistenceId) {
+  public static String typeOf(String persistenceId) {
     return name(persistenceId, PersistenceIds.typeOf(Namespace.local(persistenceId)));
   }
 }

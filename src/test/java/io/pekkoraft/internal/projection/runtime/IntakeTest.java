@@ -3,8 +3,10 @@ package io.pekkoraft.internal.projection.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.plugin.query.Feeds.Element;
+import io.pekkoraft.internal.store.reader.FeedQuery;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -27,7 +29,7 @@ class IntakeTest {
   private Offset deliver(long offset, long event) {
     var entry = new Entry(event, "A|1", event, 0, Optional.empty(), "", Optional.empty());
     var element = new Element<>(Offset.sequence(offset), entry, "value", offset == event);
-    intake.delivers(element);
+    intake.delivers(FeedQuery.resuming(new Feed(Feed.Kind.ALL_EVENTS, ""), 0, true), element);
     return element.offset();
   }
 

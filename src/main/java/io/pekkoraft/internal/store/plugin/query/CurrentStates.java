@@ -42,7 +42,7 @@ final class CurrentStates {
   CurrentStates(EventClient client, Duration timeout, FeedQuery query) {
     this.client = client;
     this.timeout = timeout;
-    this.feed = query.feed();
+    this.feed = query.firstFeed();
     this.position = query.seen();
     this.readTo = query.after();
   }

@@ -63,7 +63,7 @@ public final class EventSearch {
       long after, int limit, ClassicActorSystemProvider system) {
     room = limit;
     return offsetsOf(since)
-        .flatMapConcat(start -> entries.offsetBefore(feed, start))
+        .flatMapConcat(start -> entries.offsetBefore(List.of(feed), start))
         .flatMapConcat(
             start -> offsetsOf(until).flatMapConcat(end -> candidates(Math.max(after, start), end)))
         .filter(this::isUnread)

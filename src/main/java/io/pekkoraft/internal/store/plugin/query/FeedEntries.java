@@ -51,21 +51,29 @@ record FeedEntries(
     return new FeedEntries(readers, client, clock, timeout, false, true);
   }
 
-  /** Begins after a {@link Sequence}, or at a {@link TimestampOffset}. */
   Source<Entry, NotUsed> from(Feed feed, Offset start, boolean isLive) {
+    return from(List.of(feed), start, isLive);
+  }
+
+  /**
+   * Begins after a {@link Sequence}, or at a {@link TimestampOffset}.
+   *
+   * @param feeds see {@link FeedQuery#feeds}
+   */
+  Source<Entry, NotUsed> from(List<Feed> feeds, Offset start, boolean isLive) {
     if (start instanceof TimestampOffset time) {
       return Source.lazyCompletionStage(
-              () -> TimeStart.find(feed, time.timestamp(), clock.now(), client, timeout))
+              () -> TimeStart.find(feeds.get(0), time.timestamp(), clock.now(), client, timeout))
           .flatMapConcat(
               found -> {
-                var query = new FeedQuery(feed, SequenceRange.ALL, found.after(), 0, isLive);
+                var query = new FeedQuery(feeds, SequenceRange.ALL, found.after(), 0, isLive);
                 return withChangedStates(query, fromTime(query, found));
               });
     } else if (start instanceof Sequence || Offset.noOffset().equals(start)) {
-      var query = FeedQuery.resuming(feed, numberOf(start), isLive);
+      var query = FeedQuery.resuming(feeds, numberOf(start), isLive);
       return withChangedStates(query, observed(query, query.after()));
     }
-    return Source.failed(refusal(feed, start + " comes from another read journal"));
+    return Source.failed(refusal(feeds, start + " comes from another read journal"));
   }
 
   /** 0 unless the offset is a {@link Sequence}. */
@@ -74,12 +82,12 @@ record FeedEntries(
   }
 
   private Source<Entry, NotUsed> fromTime(FeedQuery query, TimeStart start) {
-    var feed = query.feed();
-    return offsetBefore(feed, start)
+    var feeds = query.feeds();
+    return offsetBefore(feeds, start)
         .flatMapConcat(
             after ->
                 observed(
-                    new FeedQuery(feed, SequenceRange.ALL, after, 0, query.isLive()),
+                    new FeedQuery(feeds, SequenceRange.ALL, after, 0, query.isLive()),
                     start.after()))
         .filter(start::includes)
         .dropWhile(start::isTooEarly);
@@ -90,16 +98,16 @@ record FeedEntries(
    * reads all these entries, unless the feed has another entry before the time: they are older than
    * that one, if the clock of an exporting store was not ahead.
    */
-  Source<Long, NotUsed> offsetBefore(Feed feed, TimeStart start) {
+  Source<Long, NotUsed> offsetBefore(List<Feed> feeds, TimeStart start) {
     var rest = start.mayPrecedeExport() ? 0 : start.after();
-    return of(FeedQuery.resuming(feed, start.importedTo(), false))
+    return of(FeedQuery.resuming(feeds, start.importedTo(), false))
         .take(1)
         .fold(0L, (unused, first) -> first.offset() <= start.after() ? rest : 0L);
   }
 
   private Source<Entry, NotUsed> withChangedStates(
       FeedQuery query, Source<Entry, NotUsed> ordered) {
-    return query.feed().isOfStates() && !query.isLive()
+    return query.firstFeed().isOfStates() && !query.isLive()
         ? Source.single(query)
             .flatMapConcat(run -> new CurrentStates(client, timeout, run).completing(ordered))
         : ordered;
@@ -170,7 +178,7 @@ record FeedEntries(
               if (failure instanceof SequenceConflict) {
                 next.completeExceptionally(
                     refusal(
-                        reader.query().feed(),
+                        reader.query().feeds(),
                         failure.getMessage()
                             + ". It comes from another cluster, is newer than the backup from which"
                             + " this one was restored, or was lost with a quorum"));
@@ -185,10 +193,10 @@ record FeedEntries(
     return next;
   }
 
-  private static IllegalArgumentException refusal(Feed feed, String reason) {
+  private static IllegalArgumentException refusal(List<Feed> feeds, String reason) {
     return new IllegalArgumentException(
         "The query for \""
-            + feed.name()
+            + String.join("\", \"", feeds.stream().map(Feed::name).toList())
             + "\" can't continue: "
             + reason
             + ". Clear the offset and what was built from it, and read from the beginning.");

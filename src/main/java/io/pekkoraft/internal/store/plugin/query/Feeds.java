@@ -59,27 +59,38 @@ public record Feeds(PluginStore store) {
    */
   public <T> Source<Element<T>, NotUsed> read(
       Feed local, Offset start, Mode mode, Function<Entry, CompletionStage<List<T>>> decode) {
-    var feed =
-        new Feed(
-            local.kind(),
-            store.namespace().qualify(local.name()),
-            local.minSlice(),
-            local.maxSlice());
-    var entries = entries().from(feed, start, mode == Mode.LIVE);
+    return read(List.of(local), start, mode, decode);
+  }
+
+  /**
+   * Reads several feeds as one.
+   *
+   * @param local see {@link FeedQuery#feeds}
+   */
+  <T> Source<Element<T>, NotUsed> read(
+      List<Feed> local, Offset start, Mode mode, Function<Entry, CompletionStage<List<T>>> decode) {
+    var feeds = local.stream().map(this::qualified).toList();
+    var entries = entries().from(feeds, start, mode == Mode.LIVE);
     var after = FeedEntries.numberOf(start);
+    var query = FeedQuery.resuming(feeds, after, mode == Mode.LIVE);
     var all = decoded(entries, decode, entry -> after);
-    if (!feed.isBySlices()) {
-      return all.via(new QueryObserver.Notifier<>(feed));
+    if (!query.firstFeed().isBySlices()) {
+      return all.via(new QueryObserver.Notifier<>(query));
     }
     return Source.<Element<T>, NotUsed>fromMaterializer(
             (materializer, attributes) ->
                 attributes
                     .getAttribute(QueryObserver.class)
-                    .map(it -> Source.completionStage(it.sharesOf(feed)))
+                    .map(it -> Source.completionStage(it.sharesOf(feeds)))
                     .map(own -> own.flatMapConcat(it -> ofShares(it, entries, after, mode, decode)))
                     .orElse(all))
         .mapMaterializedValue(unused -> NotUsed.getInstance())
-        .via(new QueryObserver.Notifier<>(feed));
+        .via(new QueryObserver.Notifier<>(query));
+  }
+
+  private Feed qualified(Feed local) {
+    return new Feed(
+        local.kind(), store.namespace().qualify(local.name()), local.minSlice(), local.maxSlice());
   }
 
   /** The query of a projection's instance, which reads nothing while it owns no slices. */

@@ -21,14 +21,20 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
  * queries inside it.
  */
 public interface QueryObserver extends Attributes.Attribute {
-  /** Called before the query's first element. */
-  void reads(Feed feed);
+  /**
+   * Called while the stream is materialized. For queries that a source combines, all these calls
+   * come before the first call of {@link #starts} or {@link #sharesOf}.
+   */
+  void opens(FeedQuery query);
+
+  /** Called when a query starts to run, before its first element. */
+  void starts();
 
   /**
    * The slices of a query by slices that are the reader's, and how far they are processed. The
    * query waits for the answer, and leaves all other entries out.
    */
-  CompletionStage<List<Share>> sharesOf(Feed feed);
+  CompletionStage<List<Share>> sharesOf(List<Feed> feeds);
 
   /**
    * Called when events that a query has yet to read were swept. The query goes on when the stage
@@ -39,7 +45,7 @@ public interface QueryObserver extends Attributes.Attribute {
   CompletionStage<?> reachesGap(long start);
 
   /** Called before each element is passed on. */
-  void delivers(Element<?> element);
+  void delivers(FeedQuery query, Element<?> element);
 
   /**
    * Whether the query skips an entry that can't be deserialized. It asks when all entries before it
@@ -58,12 +64,12 @@ public interface QueryObserver extends Attributes.Attribute {
 
   /** Passes the elements of a query on, and tells the observer, if there is one. */
   final class Notifier<T> extends GraphStage<FlowShape<Element<T>, Element<T>>> {
-    private final Feed feed;
+    private final FeedQuery query;
     private final FlowShape<Element<T>, Element<T>> shape =
         FlowShape.of(Inlet.create("query.in"), Outlet.create("query.out"));
 
-    Notifier(Feed feed) {
-      this.feed = feed;
+    Notifier(FeedQuery query) {
+      this.query = query;
     }
 
     @Override
@@ -74,8 +80,13 @@ public interface QueryObserver extends Attributes.Attribute {
     @Override
     public GraphStageLogic createLogic(Attributes attributes) {
       var observer = attributes.getAttribute(QueryObserver.class);
-      observer.ifPresent(it -> it.reads(feed));
+      observer.ifPresent(it -> it.opens(query));
       return new GraphStageLogic(shape) {
+        @Override
+        public void preStart() {
+          observer.ifPresent(QueryObserver::starts);
+        }
+
         {
           setHandlers(
               shape.in(),
@@ -84,7 +95,7 @@ public interface QueryObserver extends Attributes.Attribute {
                 @Override
                 public void onPush() {
                   var element = grab(shape.in());
-                  observer.ifPresent(it -> it.delivers(element));
+                  observer.ifPresent(it -> it.delivers(query, element));
                   push(shape.out(), element);
                 }
 

@@ -9,8 +9,10 @@ import io.pekkoraft.internal.store.plugin.PluginSections;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.internal.store.plugin.query.Feeds.Element;
 import io.pekkoraft.internal.store.plugin.query.Feeds.Mode;
+import io.pekkoraft.internal.store.reader.FeedQuery;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
@@ -94,6 +96,41 @@ final class ReplicatedReadJournal implements RaftReadJournal {
     return events(
             new Feed(Kind.EVENTS_BY_TYPE, entityType, minSlice, maxSlice), offset, Mode.CURRENT)
         .map(this::typedEnvelope);
+  }
+
+  @Override
+  public <E>
+      Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
+          List<String> entityTypes, int minSlice, int maxSlice, Offset offset) {
+    return bySlices(entityTypes, minSlice, maxSlice, offset, Mode.LIVE);
+  }
+
+  @Override
+  public <E>
+      Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
+          currentEventsBySlices(
+              List<String> entityTypes, int minSlice, int maxSlice, Offset offset) {
+    return bySlices(entityTypes, minSlice, maxSlice, offset, Mode.CURRENT);
+  }
+
+  /** The types are sorted, so that their order in the application's list has no effect. */
+  private <E> Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> bySlices(
+      List<String> entityTypes, int minSlice, int maxSlice, Offset offset, Mode mode) {
+    var feeds =
+        entityTypes.stream()
+            .map(type -> new Feed(Kind.EVENTS_BY_TYPE, type, minSlice, maxSlice))
+            .distinct()
+            .sorted(Comparator.comparing(Feed::name))
+            .toList();
+    if (feeds.isEmpty() || feeds.size() > FeedQuery.MAX_FEEDS) {
+      throw new IllegalArgumentException(
+          "A query by slices must name from 1 to "
+              + FeedQuery.MAX_FEEDS
+              + " entity types, but names "
+              + feeds.size()
+              + ". To read all types, use allEvents.");
+    }
+    return Feeds.of(store).read(feeds, offset, mode, this::adapted).map(this::typedEnvelope);
   }
 
   @Override

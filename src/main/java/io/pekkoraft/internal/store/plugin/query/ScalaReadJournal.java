@@ -13,6 +13,7 @@ import scala.Option;
 import scala.collection.immutable.Range;
 import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
+import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /** The read journal, with Pekko's Scala interfaces. */
@@ -62,6 +63,26 @@ record ScalaReadJournal(ReplicatedReadJournal journal, Persistence persistence)
       Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlices(String entityType, int minSlice, int maxSlice, Offset offset) {
     return journal.<E>currentEventsBySlices(entityType, minSlice, maxSlice, offset).asScala();
+  }
+
+  @Override
+  public <E>
+      Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
+          Seq<String> entityTypes, int minSlice, int maxSlice, Offset offset) {
+    return journal
+        .<E>eventsBySlices(CollectionConverters.asJava(entityTypes), minSlice, maxSlice, offset)
+        .asScala();
+  }
+
+  @Override
+  public <E>
+      Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
+          currentEventsBySlices(
+              Seq<String> entityTypes, int minSlice, int maxSlice, Offset offset) {
+    return journal
+        .<E>currentEventsBySlices(
+            CollectionConverters.asJava(entityTypes), minSlice, maxSlice, offset)
+        .asScala();
   }
 
   @Override
