@@ -123,7 +123,8 @@ class UnrestorableStateTest {
 
     isCorrected = true;
     await(group.admin().restartPeer(PEER));
-    assertThat(await(group.propose(new Start("")))).isEqualTo(acknowledged + 1);
+    // The log is full until the restarted peer has written a snapshot. A client retries until then.
+    assertThat(await(RaftClient.start(group).propose(new Start("")))).isEqualTo(acknowledged + 1);
     assertThat(faultsOf(group)).isEmpty();
   }
 

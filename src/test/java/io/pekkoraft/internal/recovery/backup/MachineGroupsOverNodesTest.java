@@ -105,6 +105,16 @@ class MachineGroupsOverNodesTest {
                       .planRecovery(lost)
                       .thenCompose(plan -> admin.recover(lost, plan.id()))
                       .handle((done, failure) -> failure == null)));
+      // The survivor restarts after the decision is stored. A command that reached it before the
+      // restart would have an unknown outcome.
+      awaitUntil(
+          () ->
+              await(
+                  group
+                      .admin()
+                      .members()
+                      .thenApply(members -> members.configuration().voters().size() == 1)
+                      .exceptionally(failure -> false)));
 
       var ticket = await(group.propose(new Draw()));
       assertThat(ticket.count()).isEqualTo(2);
