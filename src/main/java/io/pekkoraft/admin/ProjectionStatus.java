@@ -106,8 +106,16 @@ public record ProjectionStatus(
    * @param progress their size, and the offsets, lags and failures of the instances that fill them
    * @param waitsFor what must happen before the switch, apart from catching up; for a person to
    *     read
+   * @param frozen whether the old rows take no events. That lasts a few seconds at most before a
+   *     switch, but for the whole rebuild if the view's source is not this store
+   * @param abandonedSwitches how often the old rows were frozen and then took events again, because
+   *     the rebuild did not catch up
    */
-  public record Rebuild(ProjectionStatus progress, Optional<String> waitsFor) {}
+  public record Rebuild(
+      ProjectionStatus progress,
+      Optional<String> waitsFor,
+      boolean frozen,
+      int abandonedSwitches) {}
 
   /**
    * An exception of a handler, a source or the store.

@@ -55,12 +55,27 @@ final class ReleaseMutants {
             "rebuild: the readers switch although the old generation is not frozen",
             SWITCH,
             Story.GENERATIONS,
-            edit(GENERATIONS, "it -> header.isFrozen()", "it -> true")),
+            edit(GENERATIONS, "header.isFrozen() ? switched", "true ? switched")),
         mutant(
             "rebuild: the readers switch without a look at the backlog after the freeze",
             SWITCH,
             Story.SWITCHOVER,
-            edit(SWITCHOVER, "hasCaughtUp ? take", "hasCaughtUp || isFrozen ? take")),
+            edit(SWITCHOVER, "hasCaughtUp ? take", "true ? take")),
+        mutant(
+            "rebuild: a check from an earlier freeze switches the readers",
+            SWITCH,
+            Story.SWITCHOVER,
+            edit(GENERATIONS, "request.thaws() == header.rebuild().thaws()", "true")),
+        mutant(
+            "rebuild: the old rows stay frozen although the rebuild does not catch up",
+            "own: work beside the events never stops the events",
+            Story.SWITCHOVER,
+            edit(SWITCHOVER, "!RebuildRules.canRunBesideRebuild(frozen)", "true")),
+        mutant(
+            "rebuild: the old rows of a view of Kafka are thawed",
+            SWITCH,
+            Story.SWITCHOVER,
+            edit(SWITCHOVER, "!RebuildRules.canRunBesideRebuild(frozen)", "false")),
         mutant(
             "rebuild: the readers switch although the rebuild waits for something",
             SWITCH,

@@ -146,10 +146,9 @@ public final class ProjectionAdmin {
     if (state.view().isEmpty()) {
       return clear(state, false);
     }
-    // Two consumers of one Kafka group would divide the records between the generations.
-    var hasOwnSource = !Positions.of(state).isEmpty() && !RebuildRules.hasForeignSource(state);
+    var step = RebuildRules.canRunBesideRebuild(state) ? Step.BEGIN : Step.FREEZE;
     var generation = state.header().nextGeneration();
-    return changeRebuild(state.name(), generation, hasOwnSource ? Step.BEGIN : Step.FREEZE)
+    return changeRebuild(state.name(), generation, step)
         .thenApply(
             header -> {
               if (header.rebuild().generation() < generation) {
@@ -199,8 +198,7 @@ public final class ProjectionAdmin {
             .thenApply(state -> generationToFinish(state, force))
             .thenCompose(
                 generation ->
-                    changeRebuild(name, generation, Step.FREEZE)
-                        .thenCompose(frozen -> changeRebuild(name, generation, Step.SWITCH))
+                    changeRebuild(name, generation, Step.FINISH)
                         .thenApply(header -> ended(name, header.generation() == generation))));
   }
 

@@ -101,8 +101,21 @@ final class ProjectionCommands {
                 rebuild
                     .waitsFor()
                     .ifPresent(it -> ctl.println("The rebuild waits for " + it + "."));
+                printSwitch(rebuild);
               });
       ctl.println("");
+    }
+
+    private void printSwitch(ProjectionStatus.Rebuild rebuild) {
+      if (rebuild.frozen()) {
+        ctl.println("The old rows are frozen for the switch, and take no events.");
+      } else if (rebuild.abandonedSwitches() > 0) {
+        ctl.println(
+            "The switch was abandoned "
+                + BackupCommand.count(rebuild.abandonedSwitches(), "time")
+                + ", because the rebuild did not catch up. The old rows take events until the next"
+                + " attempt.");
+      }
     }
 
     private void print(String title, ProjectionStatus status) {

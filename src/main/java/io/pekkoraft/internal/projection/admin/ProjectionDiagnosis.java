@@ -51,9 +51,16 @@ record ProjectionDiagnosis(
     }
     Predicate<Report> isOfRebuild = it -> it.generation() == next.get().header().generation();
     // An instance that leaves the frozen rows alone has not stopped.
-    var served = stored.get().header().isFrozen() ? own : own.where(isOfRebuild.negate());
+    var header = stored.get().header();
+    var served = header.isFrozen() ? own : own.where(isOfRebuild.negate());
     return status(name, next, own.where(isOfRebuild), Optional.empty())
-        .thenApply(progress -> new Rebuild(progress, RebuildRules.obstacle(stored.get())))
+        .thenApply(
+            progress ->
+                new Rebuild(
+                    progress,
+                    RebuildRules.obstacle(stored.get()),
+                    header.isFrozen(),
+                    header.rebuild().thaws()))
         .thenCompose(rebuild -> status(name, stored, served, Optional.of(rebuild)));
   }
 

@@ -36,7 +36,7 @@ public final class ProjectionRequestFormat {
           .add("commit-projection/2", Commit.class)
           .add("backfill-indexes/1", Backfill.class)
           .add("pause-projection/1", SetPaused.class)
-          .add("rebuild-view/1", ChangeRebuild.class)
+          .add("rebuild-view/2", ChangeRebuild.class)
           .add("roll-back-view/1", RollBack.class, DONE)
           .add("clear-projection/1", Clear.class, DONE)
           .add("read-projection/2", ReadProjection.class)

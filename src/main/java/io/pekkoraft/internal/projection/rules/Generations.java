@@ -2,7 +2,6 @@ package io.pekkoraft.internal.projection.rules;
 
 import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild.Step;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
@@ -49,21 +48,21 @@ final class Generations {
   }
 
   Decision<Header> decide(ChangeRebuild request) {
-    return replaceHeader(after(request.generation(), request.step()));
+    return replaceHeader(after(request));
   }
 
-  private Header after(long generation, Step step) {
+  private Header after(ChangeRebuild request) {
+    var generation = request.generation();
     var isNext = header.exists() && generation == header.nextGeneration();
     var rebuild = header.ofRebuild().filter(it -> it.generation() == generation);
-    return switch (step) {
+    var isCurrent = rebuild.isPresent() && request.thaws() == header.rebuild().thaws();
+    var switched = rebuild.map(it -> it.withRebuild(generation, Phase.NONE)).orElse(header);
+    return switch (request.step()) {
       case BEGIN -> isNext ? header.withRebuild(generation, Phase.FILLING) : header;
-      case FREEZE ->
-          isNext || rebuild.isPresent() ? header.withRebuild(generation, Phase.SWITCHING) : header;
-      case SWITCH ->
-          rebuild
-              .filter(it -> header.isFrozen())
-              .map(it -> it.withRebuild(generation, Phase.NONE))
-              .orElse(header);
+      case FREEZE -> isNext || isCurrent ? header.withRebuild(generation, Phase.SWITCHING) : header;
+      case SWITCH -> isCurrent && header.isFrozen() ? switched : header;
+      case THAW -> isCurrent && header.isFrozen() ? header.thawed() : header;
+      case FINISH -> switched;
       case CANCEL -> rebuild.isPresent() ? header.withRebuild(generation, Phase.NONE) : header;
     };
   }

@@ -29,13 +29,15 @@ final class ProjectionRecords {
   private ProjectionRecords() {}
 
   static byte[] encode(Header header) {
-    return write(
-            new RecordOutput().number(header.generation()).number(header.origin().ordinal()),
-            header.pause())
-        .number(header.clearedIn())
-        .number(header.rebuild().generation())
-        .number(header.rebuild().phase().ordinal())
-        .toArray();
+    var out =
+        write(
+                new RecordOutput().number(header.generation()).number(header.origin().ordinal()),
+                header.pause())
+            .number(header.clearedIn())
+            .number(header.rebuild().generation())
+            .number(header.rebuild().phase().ordinal());
+    var thaws = header.rebuild().thaws();
+    return (thaws == 0 ? out : out.number(thaws)).toArray();
   }
 
   static Header header(byte[] value) {
@@ -47,7 +49,8 @@ final class ProjectionRecords {
             header.origin(),
             header.pause(),
             in.number(),
-            new Rebuild(in.number(), Rebuild.Phase.values()[in.integer()]))
+            new Rebuild(
+                in.number(), Rebuild.Phase.values()[in.integer()], in.hasMore() ? in.integer() : 0))
         : header;
   }
 

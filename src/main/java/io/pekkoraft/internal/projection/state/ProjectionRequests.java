@@ -322,8 +322,16 @@ public final class ProjectionRequests {
    *
    * @param generation that the rebuild fills; {@link Header#nextGeneration} to begin one, which
    *     replaces a rebuild in progress. With any other, the request does nothing
+   * @param thaws the {@link ProjectionState.Rebuild#thaws} that the caller has read. With any other
+   *     number, {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing. After a thaw the served
+   *     generation has moved on, so an earlier check no longer shows that the rebuild has caught up
    */
-  public record ChangeRebuild(String name, long generation, Step step) implements Write<Header> {
+  public record ChangeRebuild(String name, long generation, Step step, int thaws)
+      implements Write<Header> {
+
+    public ChangeRebuild(String name, long generation, Step step) {
+      this(name, generation, step, 0);
+    }
 
     public enum Step {
       BEGIN,
@@ -331,7 +339,11 @@ public final class ProjectionRequests {
       FREEZE,
       /** Serves the new generation. It does nothing unless the old one is frozen. */
       SWITCH,
-      CANCEL
+      CANCEL,
+      /** Lets a frozen generation take envelopes again. The rebuild goes on. */
+      THAW,
+      /** An operator's switch, which serves the new generation without a freeze. */
+      FINISH
     }
 
     @Override

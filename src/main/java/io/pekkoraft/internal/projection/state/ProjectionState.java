@@ -94,7 +94,17 @@ public record ProjectionState(
     }
 
     public Header withRebuild(long filled, Rebuild.Phase phase) {
-      return new Header(generation, origin, pause, clearedIn, new Rebuild(filled, phase));
+      var continues = filled == rebuild.generation() && phase != Rebuild.Phase.NONE;
+      return with(new Rebuild(filled, phase, continues ? rebuild.thaws() : 0));
+    }
+
+    /** Undoes the freeze of the served generation. The rebuild goes on. */
+    public Header thawed() {
+      return with(new Rebuild(rebuild.generation(), Rebuild.Phase.FILLING, rebuild.thaws() + 1));
+    }
+
+    private Header with(Rebuild next) {
+      return new Header(generation, origin, pause, clearedIn, next);
     }
   }
 
@@ -102,9 +112,10 @@ public record ProjectionState(
    * The latest rebuild of a view.
    *
    * @param generation that it fills
+   * @param thaws how often the served generation was frozen for a switch that was then abandoned
    */
-  public record Rebuild(long generation, Phase phase) {
-    public static final Rebuild NEVER = new Rebuild(0, Phase.NONE);
+  public record Rebuild(long generation, Phase phase, int thaws) {
+    public static final Rebuild NEVER = new Rebuild(0, Phase.NONE, 0);
 
     /** The ordinals are part of the format on disk. */
     public enum Phase {

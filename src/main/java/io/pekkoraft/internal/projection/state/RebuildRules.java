@@ -48,6 +48,15 @@ public final class RebuildRules {
         .map(id -> "index " + id + " to be filled");
   }
 
+  /**
+   * Whether the served generation can take envelopes beside its rebuild. With another source than
+   * this store it can't, because two consumers of one Kafka group would divide the records between
+   * the generations. It is then frozen for the whole rebuild.
+   */
+  public static boolean canRunBesideRebuild(ProjectionState served) {
+    return !Positions.of(served).isEmpty() && !hasForeignSource(served);
+  }
+
   /** A tag or a topic does not tell which entity types must have an instance to replace it. */
   private static boolean hasOtherKindOfSource(ProjectionState served) {
     return hasForeignSource(served)

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild.Step;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.RebuildRules;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Position;
@@ -21,6 +22,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Switches the readers of a view to its rebuild when that has caught up.
@@ -29,7 +32,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * commit 101, which a reader would see and then lose. So the served generation is frozen first, and
  * the rebuild catches up once more. That usually takes a few requests.
  *
- * <p>Each step is stored, so an attempt may end anywhere, and any number may run at once.
+ * <p>If the rebuild does not catch up, for example because one of its instances has just failed,
+ * the served generation is thawed, and a later attempt begins again. Each step is stored, so an
+ * attempt may end anywhere, and any number may run at once. Every instance makes attempts during a
+ * freeze, so the freeze also ends if the node that began it has crashed.
  *
  * @param generation that the rebuild fills
  * @param pause waits before the next look at the backlog
@@ -37,13 +43,15 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public record Switchover(
     StoredProjection stored, long generation, Supplier<CompletionStage<Done>> pause) {
 
+  private static final Logger LOG = LoggerFactory.getLogger(Switchover.class);
+
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   /** A rebuild that needs more pauses is not close enough to freeze the served generation. */
   private static final int PAUSES_BEFORE_FREEZE = 10;
 
-  /** The next attempt has a later target, so giving up early would prolong the freeze. */
-  private static final int PAUSES_WHILE_FROZEN = 300;
+  /** The served generation stands still for about this many pauses before it is thawed. */
+  private static final int PAUSES_WHILE_FROZEN = 50;
 
   public static Switchover of(ActorSystem<?> system, StoredProjection stored, long generation) {
     return new Switchover(
@@ -68,36 +76,91 @@ public record Switchover(
         .state(Optional.empty())
         .thenCompose(
             state -> {
-              var isFrozen = state.header().isFrozen();
-              if (!isReady(state) || !isFrozen && !isFirst(instance, positionsIn(state))) {
+              if (!hasThisRebuild(state)) {
                 return completedStage(Done.done());
               }
-              var pauses = isFrozen ? PAUSES_WHILE_FROZEN : PAUSES_BEFORE_FREEZE;
-              var step = isFrozen ? Step.SWITCH : Step.FREEZE;
-              return catchesUp(positionsIn(state), SourceBacklog.NOW, pauses)
-                  .thenCompose(
-                      hasCaughtUp ->
-                          hasCaughtUp
-                              ? take(step, state.rebuilding().orElseThrow(), instance)
-                              : completedStage(Done.done()));
+              return state.header().isFrozen()
+                  ? switchOrThaw(state)
+                  : freezeIfClose(state, instance);
             });
   }
 
-  private CompletionStage<Done> take(Step step, ProjectionState rebuild, String instance) {
-    // A swept event is in no backlog, and the rebuild may not have stored its gap yet.
-    return new Gaps(stored, generation)
-        .lacksSweptEvents(rebuild)
+  private CompletionStage<Done> freezeIfClose(ProjectionState state, String instance) {
+    if (!isFirst(instance, positionsIn(state))) {
+      return completedStage(Done.done());
+    }
+    return hasAllEvents(state, PAUSES_BEFORE_FREEZE)
         .thenCompose(
-            hasMissed ->
-                hasMissed
-                    ? completedStage(Done.done())
-                    : stored
-                        .write(new ChangeRebuild(stored.name(), generation, step))
-                        .thenCompose(header -> attempt(instance)));
+            isClose ->
+                isClose
+                    ? take(Step.FREEZE, state).thenCompose(header -> attempt(instance))
+                    : completedStage(Done.done()));
+  }
+
+  /**
+   * @param frozen was read during the freeze, so the served generation has no later event
+   */
+  private CompletionStage<Done> switchOrThaw(ProjectionState frozen) {
+    return hasAllEvents(frozen, PAUSES_WHILE_FROZEN)
+        .exceptionally(
+            failure -> {
+              LOG.debug("The backlog of the rebuild of {} is unknown.", stored.name(), failure);
+              return false;
+            })
+        .thenCompose(
+            hasCaughtUp ->
+                hasCaughtUp
+                    ? take(Step.SWITCH, frozen).thenApply(header -> Done.done())
+                    : thaw(frozen));
+  }
+
+  private CompletionStage<Done> thaw(ProjectionState frozen) {
+    if (!RebuildRules.canRunBesideRebuild(frozen)) {
+      return completedStage(Done.done());
+    }
+    return take(Step.THAW, frozen)
+        .thenApply(
+            header -> {
+              if (header.rebuild().thaws() > frozen.header().rebuild().thaws()) {
+                LOG.warn(
+                    "The switch of view {} to its rebuild was abandoned, because the rebuild did"
+                        + " not catch up. The old rows take events again, and the switch is"
+                        + " retried. `pekko-raft ctl projections {}` shows the rebuild's"
+                        + " instances.",
+                    stored.name(),
+                    stored.name());
+              }
+              return Done.done();
+            });
+  }
+
+  private CompletionStage<Header> take(Step step, ProjectionState basedOn) {
+    var thaws = basedOn.header().rebuild().thaws();
+    return stored.write(new ChangeRebuild(stored.name(), generation, step, thaws));
+  }
+
+  /** Whether the rebuild processes all events that are stored now, within a number of pauses. */
+  private CompletionStage<Boolean> hasAllEvents(ProjectionState state, int pauses) {
+    if (!isReady(state)) {
+      return completedStage(false);
+    }
+    // A swept event is in no backlog, and the rebuild may not have stored its gap yet.
+    var gaps = new Gaps(stored, generation);
+    return catchesUp(positionsIn(state), SourceBacklog.NOW, pauses)
+        .thenCompose(
+            hasNoBacklog ->
+                hasNoBacklog
+                    ? gaps.lacksSweptEvents(state.rebuilding().orElseThrow())
+                        .thenApply(lacks -> !lacks)
+                    : completedStage(false));
+  }
+
+  private boolean hasThisRebuild(ProjectionState state) {
+    return state.header().ofRebuild().filter(it -> it.generation() == generation).isPresent();
   }
 
   private boolean isReady(ProjectionState state) {
-    return state.header().ofRebuild().filter(it -> it.generation() == generation).isPresent()
+    return hasThisRebuild(state)
         && !state.header().pause().isPaused()
         && RebuildRules.obstacle(state).isEmpty();
   }

@@ -140,6 +140,20 @@ class GenerationsTest {
   }
 
   @Test
+  @DisplayName(
+      "the old generation goes on after a thaw, and only an operator's switch needs no freeze")
+  void thaw() {
+    step(1, BEGIN);
+    step(1, FREEZE);
+    step(1, ChangeRebuild.Step.THAW);
+    step(1, FREEZE); // A late repetition.
+    assertThat(write(0, OLD, "row")).isEqualTo(Outcome.COMMITTED);
+
+    step(1, ChangeRebuild.Step.FINISH);
+    assertThat(state().header().generation()).isEqualTo(1);
+  }
+
+  @Test
   @DisplayName("a rebuild that is cancelled or replaced is swept, and its late requests do nothing")
   void cancelled() {
     write(0, OLD, "old");

@@ -11,8 +11,10 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.client.EventClient;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
 import org.apache.pekko.Done;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -43,11 +46,14 @@ class SwitchoverTest {
 
         @Override
         public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
-          return completedStage(group.execute(request));
+          return request instanceof FindBacklog && isSourceSilent
+              ? CompletableFuture.failedStage(new TimeoutException())
+              : completedStage(group.execute(request));
         }
       };
   private CompletableFuture<Done> pause = new CompletableFuture<>();
   private long events;
+  private boolean isSourceSilent;
 
   @BeforeEach
   void beginRebuild() {
@@ -102,13 +108,12 @@ class SwitchoverTest {
     endPause();
     assertThat(state().header().isFrozen()).isTrue();
 
-    while (!attempt.isDone()) {
-      endPause();
-    }
+    endPause();
     assertThat(state().header().generation()).isZero();
 
     process(1, second);
-    assertThat(attempt()).isCompleted();
+    endPause();
+    assertThat(attempt).isCompleted();
     assertThat(state().header().generation()).isEqualTo(1);
   }
 
@@ -131,5 +136,83 @@ class SwitchoverTest {
 
     assertThat(attempt()).isCompleted();
     assertThat(state().header().generation()).isZero();
+  }
+
+  /** Freezes the old rows like an attempt whose node then crashes. */
+  private void freeze() {
+    var thaws = state().header().rebuild().thaws();
+    group.execute(new ChangeRebuild(NAME, 1, ChangeRebuild.Step.FREEZE, thaws));
+    assertThat(state().header().isFrozen()).isTrue();
+  }
+
+  private void assertThawed() {
+    assertThat(state().header().generation()).isZero();
+    assertThat(state().header().isFrozen()).isFalse();
+    assertThat(state().header().rebuild().thaws()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName(
+      "the freeze is undone if the rebuild does not catch up, and the switch follows later")
+  void failedInstance() {
+    var event = append();
+    freeze();
+    pause.complete(Done.done());
+
+    assertThat(attempt()).isCompleted();
+    assertThawed();
+
+    process(1, event);
+    assertThat(attempt()).isCompleted();
+    assertThat(state().header().generation()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("the freeze is undone if the rebuild begins to wait for something else")
+  void obstacleWhileFrozen() {
+    freeze();
+    register(0, new Feed(Feed.Kind.EVENTS_BY_TAG, "b"));
+
+    assertThat(attempt()).isCompleted();
+    assertThawed();
+  }
+
+  @Test
+  @DisplayName("the freeze is undone if a group of the source does not answer")
+  void silentSource() {
+    freeze();
+    isSourceSilent = true;
+
+    assertThat(attempt()).isCompleted();
+    assertThawed();
+  }
+
+  @Test
+  @DisplayName("an attempt that began in an earlier freeze does not switch the readers")
+  void checkOfEarlierFreeze() {
+    var first = append();
+    freeze();
+    var slow = attempt();
+    group.execute(new ChangeRebuild(NAME, 1, ChangeRebuild.Step.THAW));
+    process(0, append());
+    freeze();
+
+    process(1, first);
+    endPause();
+
+    assertThat(slow).isCompleted();
+    assertThat(state().header().generation()).isZero();
+  }
+
+  @Test
+  @DisplayName("the old rows stay frozen if their source is not this store")
+  void foreignSource() {
+    var partition =
+        StoredOffset.initial("topic-0", true).next(1, Optional.of(Positions.payloadOf(5)));
+    group.execute(new Commit(NAME, 0, List.of(partition), Optional.empty()));
+    freeze();
+
+    assertThat(attempt()).isCompleted();
+    assertThat(state().header().isFrozen()).isTrue();
   }
 }

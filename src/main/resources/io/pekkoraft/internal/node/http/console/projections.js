@@ -59,9 +59,10 @@ const size = (view) => [rowCount(view.rows), bytes(view.bytes),
   ...view.tables.filter((it) => it.name).map((it) => `${rowCount(it.rows)} in ${it.name}${it.lacksEvents ? ' (lacks events)' : ''}`),
   ...view.incompleteIndexes.map((index) => `filling index ${index}`)].join(', ');
 
-function rebuildText({ progress: { state, view, instances }, waitsFor }) {
+function rebuildText({ progress: { state, view, instances }, waitsFor, frozen, abandonedSwitches }) {
   const lag = Math.max(0, ...instances.map((it) => it.lagMillis ?? 0));
-  return [`rebuild ${state}`, view && size(view), lag && `${duration(lag)} behind`, waitsFor && `waits for ${waitsFor}`].filter(Boolean).join(', ');
+  return [`rebuild ${state}`, view && size(view), lag && `${duration(lag)} behind`, waitsFor && `waits for ${waitsFor}`,
+    frozen ? 'old rows frozen' : abandonedSwitches && 'switch abandoned'].filter(Boolean).join(', ');
 }
 
 function headingRow({ name, state, gap, access, skipped, tables, hasFailed }) {
