@@ -215,6 +215,9 @@ public record Problem(
     /** A projection has missed events, and nobody has accepted that. */
     PROJECTION_INCOMPLETE(Severity.WARNING),
 
+    /** A new index of a view can't be computed for some rows, and answers no query. */
+    INDEX_FAILED(Severity.WARNING),
+
     /** A kind that only a newer version knows, as during a rolling upgrade. */
     @JsonEnumDefaultValue
     UNKNOWN(Severity.WARNING);

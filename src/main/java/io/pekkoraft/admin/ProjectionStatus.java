@@ -132,11 +132,18 @@ public record ProjectionStatus(
    *
    * @param bytes of its rows and index entries on one replica, before compression
    * @param incompleteIndexes the indexes that are still being filled, and answer no query yet
+   * @param failedIndexes those of {@code incompleteIndexes} whose value can't be computed for some
+   *     rows. They answer no query until a release corrects them, or those rows are changed or
+   *     deleted
    * @param tables sorted by their names. One that the application no longer declares keeps its rows
    *     until a rebuild
    */
   public record ViewSize(
-      long rows, long bytes, List<String> incompleteIndexes, List<TableSize> tables) {}
+      long rows,
+      long bytes,
+      List<String> incompleteIndexes,
+      List<String> failedIndexes,
+      List<TableSize> tables) {}
 
   /**
    * The size of one table of a view.

@@ -24,6 +24,7 @@ import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerStories;
 import io.pekkoraft.testkit.UpkeepStories;
 import io.pekkoraft.testkit.VersionStories;
+import io.pekkoraft.testkit.ViewMaintenanceStories;
 import io.pekkoraft.testkit.ViewStories;
 import java.time.Duration;
 import java.util.function.LongConsumer;
@@ -155,6 +156,8 @@ enum Story implements LongFunction<String> {
   MISSED_REBUILD(10, ViewStories::missedRebuild),
   SLOW_INSTANCE(5, ViewStories::slowInstance),
   NEW_INDEX(10, ViewStories::newIndex),
+  FAILED_INDEX(1, ViewMaintenanceStories::failedIndex),
+  FAILED_INDEX_RULES(1, new UnitTests("projection.rules.FailedIndexTest")),
   OVERLAPPING_RANGES(5, ShelfLoad::overlappingRanges),
   LARGE_CHANGES(10, ShelfLoad::largeChanges),
   ROW_BUFFER(1, new UnitTests("projection.view.RowBufferTest")),

@@ -12,6 +12,8 @@ final class ViewMutants {
   private static final String SKIPS = "own: a projection lists what it skips, or is incomplete";
   private static final String SKIP_RULES = "internal/projection/rules/SkipRules.java";
   private static final String OFFSETS = "internal/projection/runtime/KnownOffsets.java";
+  private static final String BESIDE = "own: work beside the events never stops the events";
+  private static final String ROW_CODEC = "internal/projection/view/RowCodec.java";
   private static final String COMMITS = "internal/projection/rules/Commits.java";
 
   private ViewMutants() {}
@@ -171,6 +173,34 @@ final class ViewMutants {
             INDEX,
             Story.NEW_INDEX,
             edit(COMMITS, "view = view.declaring(transaction.indexes(), revision);", "")),
+        mutant(
+            "index: a function that throws in the backfill keeps all new indexes unfilled",
+            BESIDE,
+            Story.FAILED_INDEX,
+            edit(ROW_CODEC, "id -> true", "id -> false")),
+        mutant(
+            "index: a failed index stops the event that writes the row",
+            BESIDE,
+            Story.FAILED_INDEX,
+            edit(ROW_CODEC, "indexFailures::mayFail", "id -> false")),
+        mutant(
+            "index: an index counts as complete although it has failed on a row",
+            INDEX,
+            Story.FAILED_INDEX_RULES,
+            edit(COMMITS, "failedRows.merge(id, 1L, Long::sum)", "{}")),
+        mutant(
+            "index: the backfill of a new index breaks an index in use",
+            BESIDE,
+            Story.FAILED_INDEX_RULES,
+            edit(COMMITS, ".filter(before::isComplete);", ".filter(id -> false);")),
+        mutant(
+            "index: a corrected release does not fill a failed index",
+            INDEX,
+            Story.FAILED_INDEX_RULES,
+            edit(
+                "internal/projection/rules/RegistrationRules.java",
+                "ids.stream().anyMatch(view.indexes()::hasFailed)",
+                "false")),
         mutant(
             "projection: a reservation holds no other instance back",
             "own: each instance of a projection makes progress",

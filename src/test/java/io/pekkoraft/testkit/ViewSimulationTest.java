@@ -93,4 +93,16 @@ class ViewSimulationTest {
   void replays() {
     assertThat(ViewChaos.run(1).hash()).isEqualTo(ViewChaos.run(1).hash());
   }
+
+  @Test
+  @DisplayName("the old rows take events again if the switch to a rebuild cannot complete")
+  void abandonedSwitch() {
+    ViewMaintenanceStories.abandonedSwitch(1);
+  }
+
+  @Test
+  @DisplayName("a new index that throws for some rows fails alone, until a release corrects it")
+  void failedIndex() {
+    ViewMaintenanceStories.failedIndex(1);
+  }
 }

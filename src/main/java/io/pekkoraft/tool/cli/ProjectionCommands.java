@@ -150,11 +150,18 @@ final class ProjectionCommands {
       status
           .partitionOffsets()
           .forEach((key, at) -> ctl.println("Partition " + key + " is at offset " + at + "."));
-      status.view().stream()
-          .flatMap(view -> view.incompleteIndexes().stream())
-          .forEach(index -> ctl.println("Index " + index + " is being filled."));
+      status.view().ifPresent(this::printIndexes);
       status.view().ifPresent(view -> printTables(status.name(), view.tables()));
       printDeletions(status);
+    }
+
+    private void printIndexes(ViewSize view) {
+      for (var index : view.incompleteIndexes()) {
+        ctl.println(
+            view.failedIndexes().contains(index)
+                ? "Index " + index + " has failed on some rows. Deploy a release that corrects it."
+                : "Index " + index + " is being filled.");
+      }
     }
 
     private void printTables(String view, List<ProjectionStatus.TableSize> tables) {

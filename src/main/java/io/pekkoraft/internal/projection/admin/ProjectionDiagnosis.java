@@ -196,13 +196,14 @@ record ProjectionDiagnosis(
 
   private static ViewSize sizeOf(ViewState view) {
     var indexes = view.indexes();
-    var incomplete = indexes.declared().stream().filter(id -> !view.isComplete(id));
+    var incomplete = indexes.declared().stream().filter(id -> !view.isComplete(id)).toList();
+    var failed = incomplete.stream().filter(indexes::hasFailed).toList();
     var tables =
         view.tables().stream()
             .map(
                 it ->
                     new TableSize(
                         it.name(), it.keyType(), it.rows(), it.bytes(), it.lacksEvents()));
-    return new ViewSize(view.rows(), view.bytes(), incomplete.toList(), tables.toList());
+    return new ViewSize(view.rows(), view.bytes(), incomplete, failed, tables.toList());
   }
 }

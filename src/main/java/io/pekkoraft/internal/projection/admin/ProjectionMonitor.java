@@ -55,7 +55,7 @@ public final class ProjectionMonitor {
   /** Keeps a projection listed while its group does not answer. */
   private volatile Set<String> lastNames = Set.of();
 
-  private volatile List<Problem> lastMissing = List.of();
+  private volatile List<Problem> lastProblems = List.of();
 
   /** Begins to answer the other nodes. */
   public ProjectionMonitor(ActorSystem<?> system, Placement placement, EventClient client) {
@@ -135,38 +135,27 @@ public final class ProjectionMonitor {
             RaftDispatchers.clients(system));
   }
 
-  /** The projections that keep failing, and those that have missed events. It needs no quorum. */
+  /** The problems of all projections. It needs no quorum. */
   public CompletionStage<List<Problem>> problems() {
     return askNodes()
         .thenCombine(
-            missingEvents(),
-            (nodes, missing) ->
-                Stream.concat(nodes.problems().stream(), missing.stream()).toList());
+            storedProblems(),
+            (nodes, stored) -> Stream.concat(nodes.problems().stream(), stored.stream()).toList());
   }
 
   /** A silent group must not delay the status of the cluster, so the last answer stands in. */
-  private CompletionStage<List<Problem>> missingEvents() {
+  private CompletionStage<List<Problem>> storedProblems() {
     var answer =
         overview()
             .thenAccept(
                 listing ->
-                    lastMissing =
+                    lastProblems =
                         listing.projections().stream()
-                            .filter(it -> it.gap() == ProjectionStatus.Gap.MISSED)
-                            .map(it -> hasMissedEvents(it.name()))
+                            .flatMap(it -> ProjectionProblems.of(it).stream())
                             .toList());
     return SystemClock.of(system)
         .orTimeout(answer.toCompletableFuture(), MAX_AGE)
-        .handle((done, failure) -> lastMissing);
-  }
-
-  private static Problem hasMissedEvents(String name) {
-    return Problem.of(
-            Problem.Kind.PROJECTION_INCOMPLETE, "Projection " + name + " has missed events.")
-        .withAdvice(
-            "Restore a time before they were removed, or do without them: `pekko-raft ctl rebuild "
-                + name
-                + " --force`.");
+        .handle((done, failure) -> lastProblems);
   }
 
   private ProjectionDiagnosis diagnosis(

@@ -25,6 +25,7 @@ import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
 import io.pekkoraft.internal.store.schema.MutationBuilder.FollowUp;
 import io.pekkoraft.internal.store.schema.WriterHandover;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -75,6 +76,9 @@ final class Commits {
 
   /** The new numbers of the tables that the request changes. */
   private final Map<String, Table> tables = new LinkedHashMap<>();
+
+  /** By how many rows the request changes {@link Indexes#failedRows}. */
+  private final Map<String, Long> failedRows = new LinkedHashMap<>();
 
   private Commits(ProjectionKeys keys, ViewState before, ReadHandle store) {
     this.keys = keys;
@@ -292,13 +296,29 @@ final class Commits {
         break;
       }
       var old = stored.get(row.key());
-      var indexed = new Stored(old.revision(), old.value(), row.indexKeys(), old.version());
+      var indexKeys = sparingCompleteIndexes(row.indexKeys(), old);
+      var indexed = new Stored(old.revision(), old.value(), indexKeys, old.version());
       replace(row.key(), Optional.of(indexed));
     }
     var declared = before.indexes().declared();
     var complete = next.isEmpty() ? declared : before.indexes().complete();
-    var after = withNewNumbers(before.withIndexes(new Indexes(declared, complete, next, revision)));
+    var indexes = new Indexes(declared, complete, next, revision, before.indexes().failedRows());
+    var after = withNewNumbers(before.withIndexes(indexes));
     return batch.finish(Mutations.NONE, before, after, FollowUp.SWEEP, store);
+  }
+
+  /**
+   * A backfill computes the keys of all indexes. If it fails on a row, for example because the row
+   * is unreadable, the indexes that are already in use keep the row's stored keys.
+   */
+  private List<Bytes> sparingCompleteIndexes(List<Bytes> computed, Stored row) {
+    var indexKeys = new ArrayList<Bytes>();
+    for (var key : computed) {
+      var spared = RowKeys.failedIndexOf(key).filter(before::isComplete);
+      indexKeys.addAll(
+          spared.map(id -> RowKeys.keysInIndex(id, row.indexKeys())).orElse(List.of(key)));
+    }
+    return indexKeys;
   }
 
   /** Writes or deletes a row with its index entries. */
@@ -308,9 +328,11 @@ final class Commits {
     var newIndexKeys = row.map(Stored::indexKeys).orElse(List.of());
     for (var indexKey : without(oldIndexKeys, newIndexKeys)) {
       batch.delete(keys.indexEntry(indexKey, key));
+      RowKeys.failedIndexOf(indexKey).ifPresent(id -> failedRows.merge(id, -1L, Long::sum));
     }
     for (var indexKey : without(newIndexKeys, oldIndexKeys)) {
       batch.put(keys.indexEntry(indexKey, key), RecordOutput.utf8(key));
+      RowKeys.failedIndexOf(indexKey).ifPresent(id -> failedRows.merge(id, 1L, Long::sum));
     }
     if (row.isPresent()) {
       batch.put(keys.row(key), row.get().encode());
@@ -342,7 +364,9 @@ final class Commits {
     for (var table : tables.values()) {
       next = next.with(table);
     }
-    return next;
+    return failedRows.isEmpty()
+        ? next
+        : next.withIndexes(next.indexes().plusFailedRows(failedRows));
   }
 
   private static int bytesOf(String key, Optional<Stored> row) {

@@ -55,7 +55,7 @@ record ProjectionReadRules(StoredGeneration generation) implements ProjectionReq
 
   @Override
   public RowSample sampleRows(SampleRows request) {
-    var complete = generation.view().orElse(ViewState.EMPTY).indexes().complete();
+    var complete = generation.view().orElse(ViewState.EMPTY).indexes().usable();
     return new RowSample(
         complete,
         new Rows(generation.keys(), generation.store())
@@ -71,7 +71,20 @@ record ProjectionReadRules(StoredGeneration generation) implements ProjectionReq
   }
 
   private void requireComplete(String index) {
-    if (!generation.view().orElse(ViewState.EMPTY).isComplete(index)) {
+    var view = generation.view().orElse(ViewState.EMPTY);
+    if (view.indexes().hasFailed(index)) {
+      throw new SequenceConflict(
+          "Index "
+              + index
+              + " of view "
+              + generation.name()
+              + " has failed, because its value can't be computed for "
+              + view.indexes().failedRows().get(index)
+              + " of the rows. `pekko-raft ctl projections "
+              + generation.name()
+              + "` shows the cause. Deploy a release that corrects the index, which fills it"
+              + " again.");
+    } else if (!view.isComplete(index)) {
       throw new SequenceConflict(
           "Index "
               + index

@@ -142,34 +142,47 @@ final class ProjectionRecords {
   }
 
   static byte[] encode(ViewState view) {
-    return new RecordOutput()
-        .list(view.tables(), ProjectionRecords::write)
-        .list(view.indexes().declared(), RecordOutput::text)
-        .list(view.indexes().complete(), RecordOutput::text)
-        .optional(view.indexes().backfillFrom(), RecordOutput::bytes)
-        .number(view.indexes().changedAt())
-        .optional(view.reservation(), ProjectionRecords::write)
-        .number(view.lastWriter())
-        .number(view.newest().version())
-        .text(view.newest().shape())
-        .number(view.largeChange().number())
-        .number(view.largeChange().pieces())
-        .toArray();
+    var out =
+        new RecordOutput()
+            .list(view.tables(), ProjectionRecords::write)
+            .list(view.indexes().declared(), RecordOutput::text)
+            .list(view.indexes().complete(), RecordOutput::text)
+            .optional(view.indexes().backfillFrom(), RecordOutput::bytes)
+            .number(view.indexes().changedAt())
+            .optional(view.reservation(), ProjectionRecords::write)
+            .number(view.lastWriter())
+            .number(view.newest().version())
+            .text(view.newest().shape())
+            .number(view.largeChange().number())
+            .number(view.largeChange().pieces());
+    var failedRows = view.indexes().failedRows();
+    if (!failedRows.isEmpty()) {
+      out.list(failedRows.entrySet(), (to, it) -> to.text(it.getKey()).number(it.getValue()));
+    }
+    return out.toArray();
   }
 
   static ViewState view(byte[] value) {
     var in = new RecordInput(value);
-    return new ViewState(
-        in.list(it -> new Table(it.text(), it.text(), it.flag(), it.number(), it.number())),
-        new Indexes(
-            in.list(RecordInput::text),
-            in.list(RecordInput::text),
-            in.optional(RecordInput::bytes),
-            in.number()),
-        in.optional(it -> new Reservation(it.number(), it.number(), it.number(), it.number())),
-        in.number(),
-        new Release(in.integer(), in.text()),
-        new LargeChange(in.number(), in.integer()));
+    var view =
+        new ViewState(
+            in.list(it -> new Table(it.text(), it.text(), it.flag(), it.number(), it.number())),
+            new Indexes(
+                in.list(RecordInput::text),
+                in.list(RecordInput::text),
+                in.optional(RecordInput::bytes),
+                in.number()),
+            in.optional(it -> new Reservation(it.number(), it.number(), it.number(), it.number())),
+            in.number(),
+            new Release(in.integer(), in.text()),
+            new LargeChange(in.number(), in.integer()));
+    if (!in.hasMore()) {
+      return view;
+    }
+    var failedRows = new TreeMap<String, Long>();
+    in.list(it -> Map.entry(it.text(), it.number()))
+        .forEach(index -> failedRows.put(index.getKey(), index.getValue()));
+    return view.withIndexes(view.indexes().plusFailedRows(failedRows));
   }
 
   private static void write(RecordOutput out, Table it) {

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.projection.state.ViewState.Table;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.schema.Decision;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.Done;
 
@@ -44,16 +45,19 @@ record RegistrationRules(StoredGeneration generation) {
       }
       instance.applyTo(change);
       if (request.indexes().isPresent()) {
-        // An index that the instance lacks stays complete until the instance writes a row.
-        var ids = request.indexes().get();
-        var next =
-            view.indexes().complete().containsAll(ids)
-                ? view
-                : view.declaring(ids, registration.run());
+        var next = withIndexes(view, request.indexes().get(), registration.run());
         change.put(generation.keys().view(), ProjectionRecords.encode(next.withNewest(newest)));
       }
       return registration;
     };
+  }
+
+  private static ViewState withIndexes(ViewState view, List<String> ids, long offset) {
+    if (ids.stream().anyMatch(view.indexes()::hasFailed)) {
+      return view.refilling(ids, offset); // The instance may have a corrected function.
+    }
+    // An index that the instance lacks stays complete until the instance writes a row.
+    return view.indexes().complete().containsAll(ids) ? view : view.declaring(ids, offset);
   }
 
   /** Refuses other keys for a table, because neither release could read those of the other. */

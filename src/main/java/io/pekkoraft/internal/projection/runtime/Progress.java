@@ -35,6 +35,9 @@ final class Progress {
   record EnvelopeFailed(Throwable cause, String place, String offset, boolean endsRun)
       implements Event {}
 
+  /** Work beside the events has failed, such as filling an index. The run goes on. */
+  record UpkeepFailed(Throwable cause) implements Event {}
+
   /** A run that has nothing to do for so many polls has recovered from earlier failures. */
   private static final int IDLE_POLLS = 60;
 
@@ -78,6 +81,8 @@ final class Progress {
       if (!failure.endsRun()) {
         count(failure.cause());
       }
+    } else if (event instanceof UpkeepFailed failure && failures == 0) {
+      show(failure.cause()); // It must not hide the failure of an event, which may need a skip.
     }
   }
 
@@ -88,6 +93,11 @@ final class Progress {
   }
 
   private void count(Throwable cause) {
+    show(cause);
+    failures++;
+  }
+
+  private void show(Throwable cause) {
     var located = lastLocated.filter(it -> it.cause() == cause);
     var place = located.map(it -> " (at " + it.place() + ")");
     var now = Instant.ofEpochMilli(clock.read().millis());
@@ -97,7 +107,6 @@ final class Progress {
                 now,
                 PrintableText.line(cause + place.orElse("")),
                 located.map(EnvelopeFailed::offset)));
-    failures++;
   }
 
   /** A poll has found the run without an envelope. */

@@ -428,16 +428,26 @@ final class Run<O, E> {
 
   // For the actor. None of these blocks.
 
-  /** Passes a newer stored state on. The result completes when the work for it is done. */
+  /**
+   * Passes a newer stored state on. The result completes when the work for it is done. A failure of
+   * that work does not end the run, and the next state repeats the work.
+   */
   CompletableFuture<?> observe(ProjectionState state) {
     return runState.phase() == RunState.Phase.STREAMING && !isStopping()
-        ? failingRun(onExecutor(() -> upkeep(state))).toCompletableFuture()
+        ? onExecutor(() -> upkeep(state)).exceptionally(this::upkeepFailed).toCompletableFuture()
         : CompletableFuture.completedFuture(Done.done());
   }
 
   private CompletionStage<Done> upkeep(ProjectionState state) {
     dropped.observe(state);
     return runState.handler().orElseThrow().observe(state).thenApply(result -> Done.done());
+  }
+
+  private Done upkeepFailed(Throwable failure) {
+    var cause = Causes.unwrapped(failure);
+    LOG.warn("{} could not go on filling an index, and will retry: {}", id, cause.toString());
+    report(new Progress.UpkeepFailed(cause));
+    return Done.done();
   }
 
   /** Takes no further envelope, and stores the offset of those that are processed. */
@@ -598,7 +608,7 @@ final class Run<O, E> {
                 .build());
   }
 
-  /** Ends the run if work beside its stream fails. */
+  /** Ends the run if work outside of its stream fails, on which its commits depend. */
   <T> CompletionStage<T> failingRun(CompletionStage<T> work) {
     return work.whenComplete(
         (result, cause) -> {

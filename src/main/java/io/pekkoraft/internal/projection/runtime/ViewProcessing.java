@@ -112,7 +112,12 @@ public final class ViewProcessing<E> extends Processing<E> {
     Transactions(Run<?, E> run, boolean isStepwise) {
       this.run = run;
       this.isStepwise = isStepwise;
-      this.writer = new ViewWriter(run.system, run.instance(), view);
+      this.writer =
+          new ViewWriter(
+              run.system,
+              run.instance(),
+              view,
+              cause -> run.report(new Progress.UpkeepFailed(cause)));
       this.recovery = new Recovery<>(run, true);
     }
 
@@ -217,6 +222,7 @@ public final class ViewProcessing<E> extends Processing<E> {
     /** A backfill rewrites the keys of all indexes, so it must not begin before their check. */
     @Override
     public CompletionStage<Done> observe(ProjectionState state) {
+      state.view().ifPresent(writer::observe);
       if (state.view().filter(writer::needsBackfill).isEmpty()) {
         return CompletableFuture.completedStage(Done.done());
       }

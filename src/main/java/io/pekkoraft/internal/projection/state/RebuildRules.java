@@ -43,7 +43,7 @@ public final class RebuildRules {
     }
     var own = indexesOf(rebuild);
     return own.declared().stream()
-        .filter(id -> indexesOf(served).complete().contains(id) && !own.complete().contains(id))
+        .filter(id -> indexesOf(served).usable().contains(id) && !own.usable().contains(id))
         .findFirst()
         .map(id -> "index " + id + " to be filled");
   }

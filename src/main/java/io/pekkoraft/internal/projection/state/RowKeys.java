@@ -1,5 +1,10 @@
 package io.pekkoraft.internal.projection.state;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.store.RecordOutput;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -32,6 +37,37 @@ public final class RowKeys {
 
   public static String tableOfIndex(String id) {
     return id.substring(0, Math.max(0, id.indexOf('/')));
+  }
+
+  /**
+   * The index key that a row gets in place of its keys for an index, if those can't be computed. It
+   * begins with a zero, so it lies outside of all indexes. Like any index key it goes away when the
+   * row is rewritten or deleted.
+   */
+  public static Bytes failureKeyOf(String index) {
+    return Bytes.wrap(RecordOutput.utf8('\0' + index + '\0'));
+  }
+
+  /** The index that a key of {@link #failureKeyOf} names; empty for any other index key. */
+  public static Optional<String> failedIndexOf(Bytes indexKey) {
+    return indexKey.size() > 1 && indexKey.array()[indexKey.offset()] == 0
+        ? Optional.of(
+            new String(indexKey.array(), indexKey.offset() + 1, indexKey.size() - 2, UTF_8))
+        : Optional.empty();
+  }
+
+  /** The common beginning of an index's keys. */
+  public static byte[] startOfIndex(String index) {
+    return RecordOutput.utf8(index + "\0");
+  }
+
+  /** Among the index keys of one row, those of an index. */
+  public static List<Bytes> keysInIndex(String index, List<Bytes> keys) {
+    var start = Bytes.wrap(startOfIndex(index));
+    return keys.stream()
+        .filter(key -> key.size() >= start.size())
+        .filter(key -> start.equals(new Bytes(key.array(), key.offset(), start.size())))
+        .toList();
   }
 
   /** Whether a row may have several entries in the index. */

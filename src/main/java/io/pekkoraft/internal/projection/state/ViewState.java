@@ -3,7 +3,9 @@ package io.pekkoraft.internal.projection.state;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -75,16 +77,50 @@ public record ViewState(
    * @param declared the sorted ids of the indexes with which rows are written now
    * @param backfillFrom the rows from this key on may have the entries of other declarations. It is
    *     never the key of a deleted row, which an erasure must remove
-   * @param changedAt the offset of the last write that has changed any of this
+   * @param changedAt the offset of the last write that has changed any of the above
+   * @param failedRows for each index that has failed, the number of rows whose value in that index
+   *     could not be computed: see {@link RowKeys#failureKeyOf}. Such an index answers no query,
+   *     even if it is listed in {@code complete}
    */
   public record Indexes(
-      List<String> declared, List<String> complete, Optional<Bytes> backfillFrom, long changedAt) {
+      List<String> declared,
+      List<String> complete,
+      Optional<Bytes> backfillFrom,
+      long changedAt,
+      Map<String, Long> failedRows) {
+    public Indexes(
+        List<String> declared,
+        List<String> complete,
+        Optional<Bytes> backfillFrom,
+        long changedAt) {
+      this(declared, complete, backfillFrom, changedAt, Map.of());
+    }
+
+    public boolean hasFailed(String index) {
+      return failedRows.containsKey(index);
+    }
+
+    /** The complete indexes that have not failed. */
+    public List<String> usable() {
+      return complete.stream().filter(id -> !hasFailed(id)).toList();
+    }
+
+    /**
+     * @param changes for each index, by how many rows its number of failed rows changes
+     */
+    public Indexes plusFailedRows(Map<String, Long> changes) {
+      var next = new TreeMap<>(failedRows);
+      changes.forEach((index, rows) -> next.merge(index, rows, Long::sum));
+      next.values().removeIf(rows -> rows <= 0);
+      return new Indexes(declared, complete, backfillFrom, changedAt, next);
+    }
+
     public boolean mayHaveEntries() {
       return !declared.isEmpty() || backfillFrom.isPresent();
     }
 
     public Indexes withBackfillFrom(Optional<Bytes> position) {
-      return new Indexes(declared, complete, position, changedAt);
+      return new Indexes(declared, complete, position, changedAt, failedRows);
     }
   }
 
@@ -117,18 +153,20 @@ public record ViewState(
 
   /** Whether an index has all rows of its table, as any index of an empty table does. */
   public boolean isComplete(String index) {
-    return indexes.complete().contains(index)
+    return indexes.complete().contains(index) && !indexes.hasFailed(index)
         || table(RowKeys.tableOfIndex(index)).filter(it -> it.rows() > 0).isEmpty();
   }
 
   /** The state in which rows are written with these indexes, from the write at an offset on. */
   public ViewState declaring(List<String> ids, long offset) {
-    if (ids.equals(indexes.declared())) {
-      return this;
-    }
+    return ids.equals(indexes.declared()) ? this : refilling(ids, offset);
+  }
+
+  /** Like {@link #declaring}, but the backfill begins at the first row in any case. */
+  public ViewState refilling(List<String> ids, long offset) {
     var complete = ids.stream().filter(this::isComplete).toList();
     var backfillFrom = Optional.of(Bytes.EMPTY).filter(it -> rows() > 0);
-    return withIndexes(new Indexes(ids, complete, backfillFrom, offset));
+    return withIndexes(new Indexes(ids, complete, backfillFrom, offset, indexes.failedRows()));
   }
 
   /** Adds a table, or replaces the one with its name. */

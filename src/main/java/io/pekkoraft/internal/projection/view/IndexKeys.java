@@ -2,7 +2,7 @@ package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.values.ValueType;
-import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.projection.state.RowKeys;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,26 +22,12 @@ final class IndexKeys {
 
   private IndexKeys() {}
 
-  /** The common beginning of an index's entries. */
-  static byte[] start(String index) {
-    return RecordOutput.utf8(index + "\0");
-  }
-
-  /** Among the index keys of one row, those of an index. */
-  static List<Bytes> find(String index, List<Bytes> keys) {
-    var start = Bytes.wrap(start(index));
-    return keys.stream()
-        .filter(key -> key.size() >= start.size())
-        .filter(key -> start.equals(new Bytes(key.array(), key.offset(), start.size())))
-        .toList();
-  }
-
   /**
    * @param parts the first parts of a value, or all of them
    */
   static byte[] of(String index, List<Optional<Object>> parts) {
     var key = new ByteArrayOutputStream();
-    key.writeBytes(start(index));
+    key.writeBytes(RowKeys.startOfIndex(index));
     for (var at = 0; at < parts.size(); at++) {
       if (at > 0) {
         key.write(parts.get(at).isPresent() ? PRESENT : NULL);

@@ -17,11 +17,14 @@ import io.pekkoraft.projection.ViewKey;
 import io.pekkoraft.projection.ViewRow;
 import io.pekkoraft.projection.ViewTable;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Serializes the rows of one table, and computes their stored keys and index keys. Each error names
@@ -39,8 +42,11 @@ final class RowCodec<R> {
   private final ApplicationValues serializer;
   private final String view;
   private final KeyType keyType;
+  private final IndexFailures indexFailures;
 
-  RowCodec(ApplicationValues serializer, String view, ViewTable<R> table) {
+  RowCodec(
+      ApplicationValues serializer, String view, ViewTable<R> table, IndexFailures indexFailures) {
+    this.indexFailures = indexFailures;
     this.serializer = serializer;
     this.view = view;
     this.table = table;
@@ -135,20 +141,23 @@ final class RowCodec<R> {
         payload.bytes().size(),
         maxBytes / 2,
         " Divide it into several rows, or raise pekko-raft.proposals.max-command-size.");
-    var indexKeys = new ArrayList<Bytes>();
+    List<Bytes> indexKeys = List.of();
     if (!table.indexes().isEmpty()) {
       var readBack =
           table.rowType().isInstance(checked.get())
               ? table.rowType().cast(checked.get())
               : decode(key, payload);
-      for (var index : table.indexes()) {
-        var values = valuesOf(index, key, readBack);
-        requireIndexedFieldsKept(index, key, row, values);
-        indexKeys.addAll(indexKeys(index, key, values));
-      }
+      indexKeys =
+          keysOfAllIndexes(
+              key,
+              maxBytes,
+              indexFailures::mayFail,
+              index -> {
+                var values = valuesOf(index, key, readBack);
+                requireIndexedFieldsKept(index, key, row, values);
+                return indexKeys(index, key, values);
+              });
     }
-    var indexBytes = indexKeys.stream().mapToInt(Bytes::size).sum();
-    requireFit(key, "indexed values", indexBytes, maxBytes / 4, " Index fewer or shorter ones.");
     return new RowChange(key, Optional.of(payload), indexKeys);
   }
 
@@ -168,15 +177,65 @@ final class RowCodec<R> {
 
   /**
    * Computes them from the row as it is read back. A serializer may round a value, and a write must
-   * get the same keys as a later backfill or check.
+   * get the same keys as a later backfill or check. Each index whose keys can't be computed gets
+   * its {@linkplain RowKeys#failureKeyOf failure key}.
    */
-  List<Bytes> indexKeys(String key, Payload payload) {
-    var keys = new ArrayList<Bytes>();
-    if (!table.indexes().isEmpty()) {
-      var row = decode(key, payload);
-      table.indexes().forEach(it -> keys.addAll(indexKeys(it, key, valuesOf(it, key, row))));
+  List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
+    if (table.indexes().isEmpty()) {
+      return List.of();
     }
-    return keys;
+    R row;
+    try {
+      row = decode(key, payload);
+    } catch (RowFault.Unreadable e) {
+      if (isTimeout(e)) {
+        throw e; // The row may be readable at the next attempt.
+      }
+      return table.indexes().stream().map(index -> failureKey(index, e)).toList();
+    }
+    return keysOfAllIndexes(
+        key, maxBytes, id -> true, index -> indexKeys(index, key, valuesOf(index, key, row)));
+  }
+
+  /**
+   * @param mayFail tells by its id whether an index gets its failure key if {@code keysOf} throws
+   */
+  private List<Bytes> keysOfAllIndexes(
+      String key,
+      int maxBytes,
+      Predicate<String> mayFail,
+      Function<ViewIndex<R, ?>, List<Bytes>> keysOf) {
+    // The indexes that are in use come first, so that a new one can't take their room.
+    var indexes = new ArrayList<ViewIndex<R, ?>>(table.indexes());
+    if (indexFailures.anyMayFail()) {
+      indexes.sort(Comparator.comparing(index -> indexFailures.mayFail(idOf(index))));
+    }
+    var all = new ArrayList<Bytes>();
+    var bytes = 0;
+    for (var index : indexes) {
+      try {
+        var keys = keysOf.apply(index);
+        var total = bytes + keys.stream().mapToInt(Bytes::size).sum();
+        requireFit(key, "indexed values", total, maxBytes / 4, " Index fewer or shorter ones.");
+        all.addAll(keys);
+        bytes = total;
+      } catch (Exception | Error e) { // Scala's ??? and a missing class throw an Error.
+        if (e instanceof OutOfMemoryError || !mayFail.test(idOf(index))) {
+          throw e;
+        }
+        all.add(failureKey(index, e));
+      }
+    }
+    return all;
+  }
+
+  private Bytes failureKey(ViewIndex<R, ?> index, Throwable cause) {
+    indexFailures.report(idOf(index), cause);
+    return RowKeys.failureKeyOf(idOf(index));
+  }
+
+  private static boolean isTimeout(RowFault.Unreadable failure) {
+    return Causes.of(failure).stream().anyMatch(TimeoutException.class::isInstance);
   }
 
   private List<List<Object>> valuesOf(ViewIndex<R, ?> index, String key, R row) {
@@ -251,7 +310,7 @@ final class RowCodec<R> {
     try {
       row = decode(stored.key(), stored.value().orElseThrow());
     } catch (RowFault.Unreadable e) {
-      if (Causes.of(e).stream().anyMatch(TimeoutException.class::isInstance)) {
+      if (isTimeout(e)) {
         throw e; // Each further row would wait as long for the serializer.
       }
       return; // Such a row fails only what needs it, so that a handler can still replace it.
@@ -259,7 +318,7 @@ final class RowCodec<R> {
     for (var index : table.indexes()) {
       if (completeIndexes.contains(idOf(index))
           && !indexKeys(index, stored.key(), valuesOf(index, stored.key(), row))
-              .equals(IndexKeys.find(idOf(index), stored.indexKeys()))) {
+              .equals(RowKeys.keysInIndex(idOf(index), stored.indexKeys()))) {
 
         throw new IllegalStateException(
             "Index "

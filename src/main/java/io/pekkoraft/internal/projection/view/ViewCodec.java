@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The {@link RowCodec}s of a view's tables. Immutable. */
+/** The {@link RowCodec}s of a view's tables. Thread-safe. */
 final class ViewCodec {
   final View<?> view;
   final ApplicationValues values;
+  final IndexFailures indexFailures;
 
   /** Sorted, so that their order in the declaration does not matter. */
   final List<String> indexIds;
@@ -23,10 +24,17 @@ final class ViewCodec {
   private final Map<String, RowCodec<?>> tables = new LinkedHashMap<>();
 
   ViewCodec(ApplicationValues values, View<?> view) {
+    this(values, view, IndexFailures.strict());
+  }
+
+  ViewCodec(ApplicationValues values, View<?> view, IndexFailures indexFailures) {
+    this.indexFailures = indexFailures;
     this.view = view;
     this.values = values;
     this.indexIds = ViewWriter.indexIdsOf(view);
-    view.tables().forEach(it -> tables.put(it.name(), new RowCodec<>(values, view.name(), it)));
+    view.tables()
+        .forEach(
+            it -> tables.put(it.name(), new RowCodec<>(values, view.name(), it, indexFailures)));
   }
 
   Collection<RowCodec<?>> tables() {
@@ -71,8 +79,10 @@ final class ViewCodec {
   }
 
   /** A row of a table that only another release declares has none. */
-  List<Bytes> indexKeys(Row row) {
+  List<Bytes> indexKeys(Row row, int maxBytes) {
     var codec = tables.get(RowKeys.tableOf(row.key()));
-    return codec == null ? List.of() : codec.indexKeys(row.key(), row.value().orElseThrow());
+    return codec == null
+        ? List.of()
+        : codec.indexKeys(row.key(), row.value().orElseThrow(), maxBytes);
   }
 }

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -77,8 +78,15 @@ public final class ViewWriter {
    */
   public record Result(int steps, List<Skip> skips, Optional<Throwable> failure) {}
 
-  public ViewWriter(ActorSystem<?> system, InstanceRun run, View<?> view) {
-    this(system, run, new ViewCodec(PluginStore.get(system), view));
+  /**
+   * @param onIndexFailure gets the first failure of each index that is being filled
+   */
+  public ViewWriter(
+      ActorSystem<?> system, InstanceRun run, View<?> view, Consumer<Throwable> onIndexFailure) {
+    this(
+        system,
+        run,
+        new ViewCodec(PluginStore.get(system), view, new IndexFailures(onIndexFailure)));
   }
 
   ViewWriter(ActorSystem<?> system, InstanceRun run, ViewCodec codec) {
@@ -129,6 +137,7 @@ public final class ViewWriter {
         .read(new SampleRows(run.stored().name(), run.generation(), table.table.name(), isFromEnd))
         .thenApplyAsync(
             sample -> {
+              codec.indexFailures.update(codec.indexIds, sample.completeIndexes());
               sample
                   .rows()
                   .forEach(row -> table.requireSameIndexKeys(row, sample.completeIndexes()));
@@ -254,6 +263,11 @@ public final class ViewWriter {
     }
   }
 
+  /** Learns from a newer stored state which indexes are in use. */
+  public void observe(ViewState view) {
+    codec.indexFailures.update(codec.indexIds, view.indexes().usable());
+  }
+
   /**
    * Whether this run's indexes need {@link #backfillSome}. It does not remove those of other runs.
    */
@@ -319,6 +333,7 @@ public final class ViewWriter {
   }
 
   private IndexedRow indexed(Row row) {
-    return new IndexedRow(row.key(), row.revision(), codec.indexKeys(row));
+    var indexKeys = codec.indexKeys(row, run.registration().maxBytes());
+    return new IndexedRow(row.key(), row.revision(), indexKeys);
   }
 }

@@ -83,7 +83,7 @@ public final class ScrapedNode implements AutoCloseable {
       await(group.read(new Get("key" + i)));
     }
     EntityTraffic.get(kit.system()).of("Cart").completed(System.nanoTime(), false);
-    var view = Optional.of(new ProjectionStatus.ViewSize(1, 100, List.of(), List.of()));
+    var view = Optional.of(new ProjectionStatus.ViewSize(1, 100, List.of(), List.of(), List.of()));
     var carts =
         new ProjectionStatus(
             "carts",

@@ -57,7 +57,7 @@ const rowCount = (rows) => `${number(rows)} ${rows === 1 ? 'row' : 'rows'}`;
 
 const size = (view) => [rowCount(view.rows), bytes(view.bytes),
   ...view.tables.filter((it) => it.name).map((it) => `${rowCount(it.rows)} in ${it.name}${it.lacksEvents ? ' (lacks events)' : ''}`),
-  ...view.incompleteIndexes.map((index) => `filling index ${index}`)].join(', ');
+  ...view.incompleteIndexes.map((index) => `${view.failedIndexes.includes(index) ? 'failed' : 'filling'} index ${index}`)].join(', ');
 
 function rebuildText({ progress: { state, view, instances }, waitsFor, frozen, abandonedSwitches }) {
   const lag = Math.max(0, ...instances.map((it) => it.lagMillis ?? 0));
