@@ -215,6 +215,12 @@ public record Problem(
     /** A projection has missed events, and nobody has accepted that. */
     PROJECTION_INCOMPLETE(Severity.WARNING),
 
+    /**
+     * Deleted events wait for a projection that has a stopped or paused instance. That delays
+     * erasures, and the projection misses these events when the wait ends.
+     */
+    PROJECTION_HOLDS_DELETIONS(Severity.WARNING),
+
     /** A new index of a view can't be computed for some rows, and answers no query. */
     INDEX_FAILED(Severity.WARNING),
 

@@ -12,8 +12,8 @@ import org.apache.pekko.annotation.ApiMayChange;
  * @param state of its instances' states, the one that {@link State} declares last
  * @param view empty if it has none, or if its group does not answer
  * @param instances one for each key of its {@code ProjectionId}s, sorted by key, apart from those
- *     whose slices others have taken over. Slices that no instance reads follow, as stopped
- *     instances with keys such as {@code uncovered:Order:512-1023}
+ *     that are retired, or whose slices others have taken over. Slices that no instance reads
+ *     follow, as stopped instances with keys such as {@code uncovered:Order:512-1023}
  * @param skipped how many events it has skipped since it was created or rebuilt. An offset that was
  *     set by hand counts as one
  * @param partitionOffsets the entries of a {@code MergeableOffset}, which all instances share
@@ -44,7 +44,10 @@ public record ProjectionStatus(
     NONE,
     /** A group does not answer. */
     UNKNOWN,
-    /** It has begun behind a deletion with consent, or an operator has moved a view's offset. */
+    /**
+     * It has begun behind a deletion with consent, or an operator has moved a view's offset. Or a
+     * retired instance of a view has not processed all events of its source.
+     */
     ACCEPTED,
     /** Events were removed before it had processed them, or it has skipped too many to list. */
     MISSED

@@ -100,7 +100,7 @@ final class ReleaseMutants {
             "rebuild: an index that is still being filled is not waited for",
             SWITCH,
             Story.REBUILD_RULES,
-            edit(REBUILD_RULES, "!own.complete().contains(id)", "false")),
+            edit(REBUILD_RULES, "!own.usable().contains(id)", "false")),
         mutant(
             "rebuild: the number of a cancelled generation is used again",
             SWEPT,

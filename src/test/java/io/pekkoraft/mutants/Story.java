@@ -158,6 +158,8 @@ enum Story implements LongFunction<String> {
   NEW_INDEX(10, ViewStories::newIndex),
   FAILED_INDEX(1, ViewMaintenanceStories::failedIndex),
   FAILED_INDEX_RULES(1, new UnitTests("projection.rules.FailedIndexTest")),
+  RETIRED_INSTANCE(1, ViewMaintenanceStories::retiredInstance),
+  RETIREMENT_RULES(1, new UnitTests("projection.rules.RetireInstanceTest")),
   OVERLAPPING_RANGES(5, ShelfLoad::overlappingRanges),
   LARGE_CHANGES(10, ShelfLoad::largeChanges),
   ROW_BUFFER(1, new UnitTests("projection.view.RowBufferTest")),

@@ -13,6 +13,8 @@ final class ViewMutants {
   private static final String SKIP_RULES = "internal/projection/rules/SkipRules.java";
   private static final String OFFSETS = "internal/projection/runtime/KnownOffsets.java";
   private static final String BESIDE = "own: work beside the events never stops the events";
+  private static final String RETIRED =
+      "own: deleted events wait for each instance that is not retired, visibly";
   private static final String ROW_CODEC = "internal/projection/view/RowCodec.java";
   private static final String COMMITS = "internal/projection/rules/Commits.java";
 
@@ -201,6 +203,46 @@ final class ViewMutants {
                 "internal/projection/rules/RegistrationRules.java",
                 "ids.stream().anyMatch(view.indexes()::hasFailed)",
                 "false")),
+        mutant(
+            "retire: an instance that starts again stays retired",
+            RETIRED,
+            Story.RETIREMENT_RULES,
+            edit(
+                "internal/projection/rules/InstanceRules.java",
+                "before.withGivenUp(false)",
+                "before")),
+        mutant(
+            "retire: a late request retires an instance that has started again",
+            RETIRED,
+            Story.RETIREMENT_RULES,
+            edit(
+                "internal/projection/rules/InstanceRules.java",
+                "state.offsetOf(request.key()).revision() != request.basedOn()",
+                "false")),
+        mutant(
+            "retire: slices are given up although others of their type are read",
+            RETIRED,
+            Story.RETIREMENT_RULES,
+            edit(
+                "internal/projection/state/Positions.java",
+                "it -> types.contains(it.feed().inAllSlices())",
+                "it -> false")),
+        mutant(
+            "retire: a view that lacks the events of a retired instance counts as complete",
+            FOLD,
+            Story.RETIRED_INSTANCE,
+            edit(
+                "internal/projection/admin/DeletionDiagnosis.java",
+                "lacksEvents ? Gap.ACCEPTED : Gap.NONE",
+                "Gap.NONE")),
+        mutant(
+            "retire: the status has no problem while a stopped instance holds deletions",
+            RETIRED,
+            Story.RETIRED_INSTANCE,
+            edit(
+                "internal/projection/admin/ProjectionProblems.java",
+                "status.heldBack().isEmpty() || idle.isEmpty()",
+                "true")),
         mutant(
             "projection: a reservation holds no other instance back",
             "own: each instance of a projection makes progress",

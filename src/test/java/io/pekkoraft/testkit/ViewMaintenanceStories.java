@@ -8,6 +8,7 @@ import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
@@ -126,6 +127,57 @@ public final class ViewMaintenanceStories {
         .extracting(ViewRow::value)
         .containsExactly(3L, 2L);
     awaitValue("the problem has ended", () -> problems().isEmpty());
+  }
+
+  /** The application no longer starts the instance for "b", whose events are then deleted. */
+  public static void retiredInstance(long seed) {
+    run(seed, ViewMaintenanceStories::retiredInstance);
+  }
+
+  private void retiredInstance() {
+    assertThat(failureOf(attempt(admin -> admin.retire(NAME, "b", true)))).contains("may run");
+    stop("b");
+    write("b", "eve");
+    await(host.ask(new DeleteEntity(idOf("eve"), 1)));
+    awaitValue(
+        "the status has a problem",
+        () -> problems().contains(Problem.Kind.PROJECTION_HOLDS_DELETIONS));
+
+    assertThat(failureOf(attempt(admin -> admin.retire(NAME, "b", false)))).contains("--force");
+    operate(admin -> admin.retire(NAME, "b", true));
+
+    awaitStatus("no deletion waits", it -> it.heldBack().isEmpty());
+    awaitValue("the problem has ended", () -> problems().isEmpty());
+    assertThat(status().state()).isEqualTo(ProjectionStatus.State.RUNNING);
+    assertThat(status().gap()).isEqualTo(ProjectionStatus.Gap.ACCEPTED);
+    stop("a");
+    assertThat(failureOf(attempt(admin -> admin.retire(NAME, "a", true)))).contains("ctl drop");
+
+    deploy(VIEW);
+    write("b", "bob");
+    awaitStatus("the instance is back", it -> it.gap() == ProjectionStatus.Gap.MISSED);
+    awaitValue("it continues from its offset", () -> count(idOf("bob")) == 2);
+  }
+
+  /**
+   * The tag "b" is no longer written, so the view stays complete, and a rebuild does without it.
+   */
+  public static void unusedTag(long seed) {
+    run(seed, ViewMaintenanceStories::unusedTag);
+  }
+
+  private void unusedTag() {
+    stop("b");
+    operate(admin -> admin.retire(NAME, "b", false));
+    assertThat(status().gap()).isEqualTo(ProjectionStatus.Gap.NONE);
+
+    write("b", "bob");
+    awaitStatus("the view says that it lacks the event", ProjectionStatus::isIncomplete);
+
+    operate(admin -> admin.rebuild(NAME, false));
+    awaitStatus("the readers have switched", it -> it.rebuild().isEmpty());
+    assertThat(status().gap()).isEqualTo(ProjectionStatus.Gap.NONE);
+    assertThat(count(idOf("bob"))).isZero();
   }
 
   // The application

@@ -105,4 +105,17 @@ class ViewSimulationTest {
   void failedIndex() {
     ViewMaintenanceStories.failedIndex(1);
   }
+
+  @Test
+  @DisplayName("a stopped instance that holds deletions is a problem, until an operator retires it")
+  void retiredInstance() {
+    ViewMaintenanceStories.retiredInstance(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a view is complete until the tag of its retired instance gets another event")
+  void unusedTag() {
+    ViewMaintenanceStories.unusedTag(1);
+  }
 }

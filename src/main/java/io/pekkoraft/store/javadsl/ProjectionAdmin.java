@@ -9,6 +9,7 @@ import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.projection.admin.InstanceRetirement;
 import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
 import io.pekkoraft.internal.projection.admin.ProjectionReader;
 import io.pekkoraft.internal.projection.state.Positions;
@@ -318,6 +319,35 @@ public final class ProjectionAdmin {
                     after.header().origin() == ProjectionState.Origin.REBUILT
                         ? drop(name)
                         : completedStage(Done.done())));
+  }
+
+  /**
+   * Retires an instance that the application no longer starts, for example because its tag is no
+   * longer used. Deletions, erasures and rebuilds then no longer wait for the instance, and the
+   * status no longer lists it. If it starts again, it continues from its offset.
+   *
+   * <p>A view keeps the rows that the instance has written, until a rebuild. The view is
+   * {@linkplain ProjectionStatus#isIncomplete incomplete} as soon as the instance's source has an
+   * event that the instance has not processed.
+   *
+   * @param instance the key of its {@code ProjectionId}
+   * @param force whether to accept that the source already has such events
+   * @return fails with an {@link IllegalStateException} if the instance may run, if a running
+   *     instance reads other slices of its entity type, if the projection has no other source,
+   *     during a rebuild, or if the instance has unprocessed events and the call is not forced
+   */
+  public CompletionStage<Done> retire(String name, String instance, boolean force) {
+    return forCaller(
+        reader
+            .existing(name)
+            .thenCompose(
+                state -> {
+                  requireInstance(state, instance);
+                  var retirement = new InstanceRetirement(reader.stored(name), state, instance);
+                  return monitor
+                      .status(state)
+                      .thenCompose(status -> retirement.retire(status, force));
+                }));
   }
 
   private static void requireIdle(ProjectionStatus status) {

@@ -74,6 +74,7 @@ final class CtlCommand extends HttpCommand {
               ProjectionCommands.Resume.class,
               ProjectionCommands.Rebuild.class,
               ProjectionCommands.RollBack.class,
+              ProjectionCommands.Retire.class,
               ProjectionCommands.Drop.class,
               SkipCommands.Skip.class,
               SkipCommands.Skipped.class,

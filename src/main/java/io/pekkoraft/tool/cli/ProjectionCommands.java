@@ -9,6 +9,7 @@ import io.pekkoraft.internal.projection.admin.ProjectionApi.Changed;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.NoFields;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.PauseRequest;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.RebuildRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RetireRequest;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.Row;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.RowPage;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.RowRequest;
@@ -365,6 +366,43 @@ final class ProjectionCommands {
           + " of projection "
           + name
           + ". If the application starts it again, it processes all events again";
+    }
+  }
+
+  @Command(
+      name = "retire",
+      description =
+          "Gives up one instance that the application no longer starts, so that deletions no longer"
+              + " wait for it.")
+  static final class Retire extends Named {
+    @Mixin private Confirmation confirmation;
+
+    @Parameters(index = "1", paramLabel = "INSTANCE", description = "Key of its ProjectionId.")
+    private String instance;
+
+    @Option(
+        names = "--force",
+        description = "Retires the instance although it has not processed all its events.")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+      confirmation.require(ctl, this::effect);
+      return change(
+          "retire",
+          new RetireRequest(instance, force),
+          "Retired instance " + instance + " of " + name + ".");
+    }
+
+    private String effect() {
+      var ofView =
+          ". The view keeps the instance's rows until a rebuild, and is incomplete as soon as the"
+              + " instance's source has an event that it has not processed";
+      return "lets deletions and erasures go on without instance "
+          + instance
+          + " of "
+          + name
+          + (statusOf(ctl, name).view().isPresent() ? ofView : "");
     }
   }
 

@@ -16,12 +16,15 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.internal.node.http.RaftRoutes;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
+import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.StateRecord;
@@ -216,6 +219,9 @@ class CtlTranscriptsTest {
           .step("the view stock starts, whose handler fails on caviar", this::startStock)
           .step("the view labels starts, whose rows are bytes", this::startLabels)
           .step(
+              "the view visits has an instance for the tag carts that no node runs",
+              this::registerVisits)
+          .step(
               "a customer adds caviar at $OFFSET",
               () -> {
                 fillCart("Cart|2", "caviar");
@@ -295,6 +301,14 @@ class CtlTranscriptsTest {
             addedItems(),
             View.of("labels", byte[].class),
             (rows, envelope) -> rows.put(envelope.event().item(), new byte[] {10, -1})));
+  }
+
+  private void registerVisits() throws Exception {
+    var stored = StoredProjection.of(PluginStore.get(system), "visits");
+    for (var tag : List.of("carts", "pages")) {
+      var source = List.of(new Feed(Feed.Kind.EVENTS_BY_TAG, tag));
+      await(stored.write(new Register("visits", 0, tag, Optional.of(List.of()), source)));
+    }
   }
 
   private SourceProvider<Offset, EventEnvelope<ItemAdded>> addedItems() {

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.projection.admin.ProjectionApi.Changed;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.NoFields;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.PauseRequest;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.RebuildRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RetireRequest;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.RowRequest;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.RowsRequest;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.SetOffsetRequest;
@@ -40,6 +41,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/projections/finish-rebuild  {"force"?}                 409 also if it lacks a source
  *   POST /raft/projections/roll-back
  *   POST /raft/projections/drop                                       409 if it may run
+ *   POST /raft/projections/retire          {"instance", "force"?}     409 if it may run, or is behind
  *   POST /raft/projections/skip            {"instance", "offset"}     409 unless it fails there
  *   POST /raft/projections/skipped
  *   POST /raft/projections/set-offset      {"instance", "after" or "from", "force"?}
@@ -66,6 +68,9 @@ final class ProjectionsRoute extends AdminDirectives {
         change(RebuildRequest.class, (name, body) -> admin.finishRebuild(name, body.force()));
     var rollBack = change(NoFields.class, (name, body) -> admin.rollBack(name));
     var drop = change(NoFields.class, (name, body) -> admin.drop(name));
+    var retire =
+        change(
+            RetireRequest.class, (name, body) -> admin.retire(name, body.instance(), body.force()));
     var deleteRow = change(RowRequest.class, this::deleteRow);
     return pathPrefix(
         PathMatchers.segment("raft").slash("projections"),
@@ -80,6 +85,7 @@ final class ProjectionsRoute extends AdminDirectives {
                 path("finish-rebuild", () -> adminPost(finish)),
                 path("roll-back", () -> adminPost(rollBack)),
                 path("drop", () -> adminPost(drop)),
+                path("retire", () -> adminPost(retire)),
                 path("skip", () -> adminPost(change(SkipRequest.class, this::skip))),
                 path("skipped", () -> adminRead(named(NoFields.class, this::skipped))),
                 path(

@@ -3,9 +3,11 @@ package io.pekkoraft.internal.projection.admin;
 import io.pekkoraft.admin.ProjectionStatus.Gap;
 import io.pekkoraft.admin.ProjectionStatus.HeldBack;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.view.Gaps;
 import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.SweepRequests.Held;
 import io.pekkoraft.internal.store.SweepRequests.Holder;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
@@ -56,15 +58,23 @@ record DeletionDiagnosis(
     }
     var state = stored.get();
     var isAccepted = state.gap().acceptedTo() > 0 || state.skips().isMoved();
-    return new Gaps(
-            new StoredProjection(state.name(), client, timeout), state.header().generation())
-        .hasMissed(state)
-        .handle(
-            (hasMissed, silent) -> {
-              if (state.skips().hasUnlisted() || silent == null && hasMissed) {
+    var gaps =
+        new Gaps(new StoredProjection(state.name(), client, timeout), state.header().generation());
+    var givenUp = state.view().isPresent() ? Positions.ofGivenUp(state) : List.<Position>of();
+    return gaps.hasMissed(state)
+        .thenCompose(
+            hasMissed ->
+                hasMissed
+                    ? CompletableFuture.completedStage(Gap.MISSED)
+                    : gaps.hasEventsAfter(givenUp, /* mayBeStale= */ true)
+                        .thenApply(lacksEvents -> lacksEvents ? Gap.ACCEPTED : Gap.NONE))
+        .exceptionally(silent -> Gap.UNKNOWN)
+        .thenApply(
+            found -> {
+              if (state.skips().hasUnlisted() || found == Gap.MISSED) {
                 return Gap.MISSED;
               }
-              return isAccepted ? Gap.ACCEPTED : silent == null ? Gap.NONE : Gap.UNKNOWN;
+              return isAccepted ? Gap.ACCEPTED : found;
             });
   }
 }

@@ -40,6 +40,8 @@ public interface ProjectionApi {
       @JsonFormat(with = {ACCEPT_SINGLE_VALUE_AS_ARRAY, WRITE_SINGLE_ELEM_ARRAYS_UNWRAPPED})
           List<String> key) {}
 
+  record RetireRequest(String instance, boolean force) {}
+
   record SkipRequest(String instance, String offset) {}
 
   /** It has either {@code after} or {@code from}. */

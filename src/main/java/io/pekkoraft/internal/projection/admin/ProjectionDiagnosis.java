@@ -75,7 +75,7 @@ record ProjectionDiagnosis(
     // after the rollback.
     stored.stream()
         .flatMap(it -> it.instances().stream())
-        .filter(it -> !it.isRetired())
+        .filter(it -> !it.isRetired() && !it.isGivenUp())
         .filter(
             it ->
                 !it.sources().isEmpty()

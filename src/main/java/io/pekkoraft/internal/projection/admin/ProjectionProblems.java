@@ -2,6 +2,8 @@ package io.pekkoraft.internal.projection.admin;
 
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Instance;
+import io.pekkoraft.admin.ProjectionStatus.State;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -14,7 +16,7 @@ final class ProjectionProblems {
   private ProjectionProblems() {}
 
   static List<Problem> of(ProjectionStatus status) {
-    return Stream.of(missedEvents(status), failedIndexes(status))
+    return Stream.of(missedEvents(status), heldDeletions(status), failedIndexes(status))
         .flatMap(Optional::stream)
         .toList();
   }
@@ -31,6 +33,40 @@ final class ProjectionProblems {
                     + " rebuild "
                     + name
                     + " --force`."));
+  }
+
+  /** Deleted events also wait for running instances, but only briefly. */
+  private static Optional<Problem> heldDeletions(ProjectionStatus status) {
+    // A rebuild holds the events of an instance that it waits for, whatever that one's old lag is.
+    var idle =
+        generationsOf(status)
+            .flatMap(it -> it.instances().stream())
+            .filter(it -> it.state() == State.STOPPED || it.state() == State.PAUSED)
+            .filter(it -> status.rebuild().isPresent() || !it.lagMillis().equals(Optional.of(0L)))
+            .toList();
+    if (status.heldBack().isEmpty() || idle.isEmpty()) {
+      return Optional.empty();
+    }
+    var name = status.name();
+    var keys = idle.stream().map(Instance::key).distinct().toList();
+    var isPaused = idle.stream().allMatch(it -> it.state() == State.PAUSED);
+    var text =
+        "Projection "
+            + name
+            + " holds back deletions and erasures, because "
+            + (keys.size() == 1
+                ? "instance " + keys.get(0) + " is"
+                : keys.size() + " instances are")
+            + (isPaused ? " paused." : " stopped.");
+    var advice =
+        isPaused
+            ? "Run `pekko-raft ctl resume " + name + "`."
+            : "Start what `pekko-raft ctl projections "
+                + name
+                + "` lists as stopped. If the application no longer has it, remove one instance"
+                + " with `ctl retire`, or the projection with `ctl drop`.";
+    return Optional.of(
+        Problem.of(Problem.Kind.PROJECTION_HOLDS_DELETIONS, text).withAdvice(advice));
   }
 
   private static Optional<Problem> failedIndexes(ProjectionStatus status) {

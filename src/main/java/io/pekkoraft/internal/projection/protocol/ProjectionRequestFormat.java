@@ -16,6 +16,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
@@ -33,6 +34,7 @@ public final class ProjectionRequestFormat {
           .attachment(Transaction.class, RowFormat::writeTransaction, RowFormat::readTransaction)
           .add("register-projection/2", Register.class)
           .add("claim-slices/1", ClaimSlices.class, DONE)
+          .add("retire-instance/1", RetireInstance.class)
           .add("commit-projection/2", Commit.class)
           .add("backfill-indexes/1", Backfill.class)
           .add("pause-projection/1", SetPaused.class)

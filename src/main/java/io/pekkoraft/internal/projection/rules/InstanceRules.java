@@ -4,6 +4,7 @@ import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
 import io.pekkoraft.internal.projection.state.SliceHandover;
@@ -24,7 +25,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   Decision<Done> register(Register request) {
     var before = state.instanceOrNew(request.key());
     if (request.sources().isEmpty()) {
-      return change -> store(state.with(before), change);
+      return change -> store(state.with(before.withGivenUp(false)), change);
     }
     requireSameNamespace(request, before);
     // Each run reports its queries one by one, and must not give up the later ones.
@@ -46,6 +47,19 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   private Decision<Done> claim(String key, List<Feed> sources) {
     return change ->
         store(SliceHandover.claim(state, key, sources, change.timestampFor(0)), change);
+  }
+
+  Decision<Boolean> retire(RetireInstance request) {
+    var instance = state.instance(request.key());
+    if (instance.isEmpty()
+        || state.rebuilding().isPresent()
+        || state.offsetOf(request.key()).revision() != request.basedOn()) {
+      return change -> instance.filter(Instance::isGivenUp).isPresent();
+    }
+    return change -> {
+      store(SliceHandover.giveUp(state, instance.get()), change);
+      return true;
+    };
   }
 
   /** Extends the commit with which an operator sets an offset. */

@@ -55,18 +55,21 @@ final class ProjectionRecords {
   }
 
   static byte[] encode(Instance instance) {
-    return write(new RecordOutput().text(instance.key()), instance.pause())
-        .list(instance.sources(), ProjectionRecords::write)
-        .list(instance.ownership().shares(), ProjectionRecords::write)
-        .number(instance.ownership().changedAt())
-        .number(instance.ownership().askedAt())
-        .toArray();
+    var out =
+        write(new RecordOutput().text(instance.key()), instance.pause())
+            .list(instance.sources(), ProjectionRecords::write)
+            .list(instance.ownership().shares(), ProjectionRecords::write)
+            .number(instance.ownership().changedAt())
+            .number(instance.ownership().askedAt());
+    return (instance.isGivenUp() ? out.flag(true) : out).toArray();
   }
 
   static Instance instance(byte[] value) {
     var in = new RecordInput(value);
     var instance = new Instance(in.text(), pause(in), in.list(ProjectionRecords::feed));
-    return in.hasMore() ? instance.withOwnership(ownership(in)) : instance;
+    return in.hasMore()
+        ? instance.withOwnership(ownership(in)).withGivenUp(in.hasMore() && in.flag())
+        : instance;
   }
 
   static byte[] encode(StoredOffset offset) {

@@ -17,6 +17,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Read;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
@@ -81,6 +82,11 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<D
     return generation.is(request.generation())
         ? instances().claim(request.key())
         : result(Done.done());
+  }
+
+  @Override
+  public Decision<?> retireInstance(RetireInstance request) {
+    return generation.is(request.generation()) ? instances().retire(request) : result(false);
   }
 
   @Override

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * Tells how far a projection has read each part of its source. The lag, the deletions that wait for
@@ -32,7 +33,9 @@ public final class Positions {
    */
   public static List<Position> of(ProjectionState state) {
     var positions = new ArrayList<Position>();
-    state.instances().forEach(it -> positions.addAll(of(it, state.offsetOf(it.key()))));
+    state.instances().stream()
+        .filter(it -> !it.isGivenUp())
+        .forEach(it -> positions.addAll(of(it, state.offsetOf(it.key()))));
     var read = positions.stream().map(Position::feed).filter(Feed::isBySlices).toList();
     var types = read.stream().map(Feed::inAllSlices).distinct().toList();
 
@@ -46,11 +49,28 @@ public final class Positions {
       }
     }
     Feed.without(types, owned).forEach(feed -> positions.add(uncovered(feed, 0)));
+    // Slices can't be given up while the projection reads other slices of their entity type.
+    var givenUp = ofGivenUp(state);
+    givenUp.stream()
+        .filter(it -> types.contains(it.feed().inAllSlices()))
+        .forEach(it -> positions.add(uncovered(it.feed(), it.processedTo())));
     if (!state.formerSources().isEmpty() && !RebuildRules.hasForeignSource(state)) {
-      leftOut(state.formerSources(), sourcesOf(positions))
+      var known = Stream.concat(positions.stream(), givenUp.stream()).toList();
+      leftOut(state.formerSources(), sourcesOf(known))
           .forEach(feed -> positions.add(uncovered(feed, 0)));
     }
     return positions;
+  }
+
+  /**
+   * Where the instances that an operator has retired have stopped. No deletion waits for these
+   * positions, and a view lacks the events after them.
+   */
+  public static List<Position> ofGivenUp(ProjectionState state) {
+    return state.instances().stream()
+        .filter(Instance::isGivenUp)
+        .flatMap(it -> of(it, state.offsetOf(it.key())).stream())
+        .toList();
   }
 
   /** The tags and entity types of one generation's source, each with all slices. */

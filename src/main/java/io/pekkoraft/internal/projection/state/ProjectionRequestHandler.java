@@ -13,6 +13,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowSample;
@@ -36,6 +37,8 @@ public final class ProjectionRequestHandler {
     T register(Register request);
 
     T claimSlices(ClaimSlices request);
+
+    T retireInstance(RetireInstance request);
 
     T commit(Commit request);
 

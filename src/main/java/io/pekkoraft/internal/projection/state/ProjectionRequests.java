@@ -109,6 +109,20 @@ public final class ProjectionRequests {
   }
 
   /**
+   * Gives up an instance of the served generation, so that no deletion waits for it. It does
+   * nothing during a rebuild. The result is whether the instance is given up afterwards.
+   *
+   * @param basedOn the request does nothing unless the instance's offset has this revision
+   */
+  public record RetireInstance(String name, long generation, String key, long basedOn)
+      implements Write<Boolean> {
+    @Override
+    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
+      return handler.retireInstance(this);
+    }
+  }
+
+  /**
    * @param run a number that no other registration gets
    * @param maxBytes of a commit that fits one Raft command
    */

@@ -152,15 +152,26 @@ public record ProjectionState(
 
   /**
    * @param sources the queries of this store that it reads; none if it has another source
+   * @param isGivenUp whether an operator has retired the instance with {@code ctl retire}. It keeps
+   *     its sources and its offset, so that it repeats no event if it starts again
    */
-  public record Instance(String key, Pause pause, List<Feed> sources, Ownership ownership) {
+  public record Instance(
+      String key, Pause pause, List<Feed> sources, Ownership ownership, boolean isGivenUp) {
+    public Instance(String key, Pause pause, List<Feed> sources, Ownership ownership) {
+      this(key, pause, sources, ownership, false);
+    }
+
+    public Instance withGivenUp(boolean next) {
+      return new Instance(key, pause, sources, ownership, next);
+    }
+
     /** An instance that has had no {@link SliceHandover}. */
     public Instance(String key, Pause pause, List<Feed> sources) {
       this(key, pause, sources, Ownership.of(sources));
     }
 
     public Instance withPause(Pause next) {
-      return new Instance(key, next, sources, ownership);
+      return new Instance(key, next, sources, ownership, isGivenUp);
     }
 
     public Instance withShares(List<Share> next) {
@@ -168,7 +179,7 @@ public record ProjectionState(
     }
 
     public Instance withOwnership(Ownership next) {
-      return new Instance(key, pause, sources, next);
+      return new Instance(key, pause, sources, next, isGivenUp);
     }
 
     /** Whether one of its shares lies within its sources, so that its offset counts for it. */

@@ -61,6 +61,15 @@ public final class SliceHandover {
     return new SliceHandover(state, state.instanceOrNew(key), sources, now).claim();
   }
 
+  /**
+   * Marks an instance as given up. If it runs after all, the new revision of its offset ends its
+   * run, and the next run removes the mark.
+   */
+  public static ProjectionState giveUp(ProjectionState state, Instance instance) {
+    return new SliceHandover(state, instance, instance.sources(), 0)
+        .fenced(instance.withGivenUp(true), state.offsetOf(instance.key()).value());
+  }
+
   /** Whether an instance must claim its sources again, in order to ask or to answer. */
   public static boolean isUnderWay(Instance instance) {
     return instance.ownership().askedAt() != 0 || !instance.missingSlices().isEmpty();

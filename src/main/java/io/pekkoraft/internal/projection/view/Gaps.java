@@ -12,6 +12,7 @@ import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.SourceBacklog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -137,6 +138,22 @@ public record Gaps(StoredProjection stored, long generation) {
   /** Whether any of these feeds has lost an event above its offset. */
   public CompletionStage<Boolean> anySwept(List<FeedOffset> starts) {
     return lastSwept(starts, /* mayBeStale= */ false).thenApply(swept -> !swept.isEmpty());
+  }
+
+  /** Whether the feed of any position has an event after it, or has lost such an event. */
+  public CompletionStage<Boolean> hasEventsAfter(List<Position> positions, boolean mayBeStale) {
+    if (positions.isEmpty()) {
+      return completedStage(false);
+    }
+    var starts = positions.stream().map(it -> new FeedOffset(it.feed(), it.processedTo())).toList();
+    return stored
+        .client()
+        .findBacklog(positions, SourceBacklog.NOW, mayBeStale, stored.timeout())
+        .thenCompose(
+            backlog ->
+                backlog.isEmpty()
+                    ? lastSwept(starts, mayBeStale).thenApply(swept -> !swept.isEmpty())
+                    : completedStage(true));
   }
 
   /** Accepts that the events which were swept so far are missing. */

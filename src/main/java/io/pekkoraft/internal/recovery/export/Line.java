@@ -179,8 +179,14 @@ public sealed interface Line {
 
   /**
    * @param shares empty unless the instance has taken over slices, or has handed some over
+   * @param retired whether an operator has given the instance up
    */
-  record Instance(String key, boolean paused, List<Feed> sources, Optional<List<Share>> shares) {}
+  record Instance(
+      String key,
+      boolean paused,
+      List<Feed> sources,
+      Optional<List<Share>> shares,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean retired) {}
 
   record Share(Feed source, @JsonFormat(shape = STRING) long after) {}
 

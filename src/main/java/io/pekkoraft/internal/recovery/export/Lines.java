@@ -280,7 +280,8 @@ final class Lines {
         Optional.of(instance.ownership().shares())
             .filter(it -> !it.equals(Ownership.of(instance.sources()).shares()))
             .map(all -> all.stream().map(it -> new Line.Share(it.feed(), it.after())).toList());
-    return new Line.Instance(instance.key(), pause.isPaused(), instance.sources(), shares);
+    return new Line.Instance(
+        instance.key(), pause.isPaused(), instance.sources(), shares, instance.isGivenUp());
   }
 
   private static Line.View view(ViewState view) {

@@ -73,7 +73,9 @@ final class ProjectionLines {
 
   /** The later pause counts, and an export has the one that counts for each instance. */
   private static Instance instanceOf(Line.Instance line) {
-    var instance = new Instance(line.key(), new Pause(line.paused(), 2), line.sources());
+    var instance =
+        new Instance(line.key(), new Pause(line.paused(), 2), line.sources())
+            .withGivenUp(line.retired());
     return line.shares()
         .map(all -> all.stream().map(it -> new Share(it.source(), it.after())).toList())
         .map(instance::withShares)

@@ -24,6 +24,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.RangeRead;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowRead;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SampleRows;
@@ -202,6 +203,7 @@ class RequestFormatTest {
             new ProjectionRequests.ChangeConsent(
                 "v", 1, ProjectionRequests.ChangeConsent.Step.GIVE),
             new RollBack("v", 2),
+            new RetireInstance("v", 0, "k", 3),
             new Clear("v", 0, true))
         .forEach(this::assertGolden);
 

@@ -1,0 +1,121 @@
+package io.pekkoraft.internal.projection.admin;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.State;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Position;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+
+/**
+ * Retires an instance that the application no longer starts. The store can't tell such an instance
+ * from one that is down, so each deleted event of its source would wait for it for days, and delay
+ * erasures.
+ *
+ * @param state the served generation with all instances. The retirement fails if the instance has
+ *     made progress since this state was read
+ */
+public record InstanceRetirement(StoredProjection stored, ProjectionState state, String key) {
+  /**
+   * @param status was collected after {@code state} was read
+   * @param force whether the operator accepts that the instance has not processed all its events
+   */
+  public CompletionStage<Done> retire(ProjectionStatus status, boolean force) {
+    if (state.instanceOrNew(key).isGivenUp()) {
+      return completedStage(Done.done());
+    }
+    requireUnused(status);
+    var gaps = new Gaps(stored, state.header().generation());
+    var lacksEvents = force ? completedStage(false) : gaps.hasEventsAfter(ownPositions(), false);
+    return lacksEvents
+        .thenCompose(
+            lacks -> {
+              if (lacks) {
+                throw refusal(
+                    "it has not processed all events of its source. Start it until its lag is 0. To"
+                        + " do without these events"
+                        + (state.view().isPresent() ? ", which makes the view incomplete" : "")
+                        + ", force it (--force)");
+              }
+              var revision = state.offsetOf(key).revision();
+              return stored.write(
+                  new RetireInstance(state.name(), state.header().generation(), key, revision));
+            })
+        .thenApply(
+            isRetired -> {
+              if (!isRetired) {
+                throw refusal("the projection has changed during this call. Try again");
+              }
+              return Done.done();
+            });
+  }
+
+  private void requireUnused(ProjectionStatus status) {
+    var own = state.instanceOrNew(key).sources().stream().map(Feed::inAllSlices).toList();
+    var others =
+        state.instances().stream()
+            .filter(it -> !it.key().equals(key) && !it.isGivenUp() && !it.isRetired())
+            .toList();
+    if (state.rebuilding().isPresent()) {
+      throw refusal("a rebuild is in progress. Finish or cancel that first");
+    } else if (mayRun(status, key)) {
+      throw refusal("it runs or may run. Remove it from the application first");
+    }
+    for (var other : others) {
+      if (other.sources().stream().anyMatch(it -> it.isBySlices() && own.contains(it.inAllSlices()))
+          && mayRun(status, other.key())) {
+        throw refusal(
+            "instance "
+                + other.key()
+                + " reads other slices of the same entity type. Start an instance for its slices,"
+                + " which takes them over");
+      }
+    }
+    var hasOtherSource =
+        others.stream()
+            .anyMatch(
+                it ->
+                    it.sources().isEmpty()
+                        ? own.isEmpty()
+                        : !it.sources().stream().map(Feed::inAllSlices).allMatch(own::contains));
+    if (!hasOtherSource) {
+      throw refusal(
+          "the projection reads no other source. Start it, or remove the whole projection with"
+              + " `pekko-raft ctl drop "
+              + state.name()
+              + "`");
+    }
+  }
+
+  private static boolean mayRun(ProjectionStatus status, String instance) {
+    return status.instances().stream()
+        .filter(it -> it.key().equals(instance))
+        .anyMatch(it -> !it.nodes().isEmpty() || it.state() == State.UNKNOWN);
+  }
+
+  private List<Position> ownPositions() {
+    return Positions.of(state).stream()
+        .filter(it -> it.instance().equals(Optional.of(key)))
+        .toList();
+  }
+
+  private IllegalStateException refusal(String reason) {
+    return new IllegalStateException(
+        "Instance "
+            + key
+            + " of projection "
+            + state.name()
+            + " is not retired, because "
+            + reason
+            + ".");
+  }
+}
