@@ -102,7 +102,7 @@ public final class ViewMaintenanceStories {
   }
 
   private void failedIndex() {
-    var broken = ViewIndex.<Long>number("share", count -> 6 / (count * (1 - count % 2)));
+    var broken = ViewIndex.<Long>number("share", ViewMaintenanceStories::shareIfEven);
     write("a", "ann");
     awaitAllEvents();
 
@@ -114,7 +114,7 @@ public final class ViewMaintenanceStories {
 
     assertThat(status().state()).isEqualTo(ProjectionStatus.State.RUNNING);
     assertThat(status().view().orElseThrow().failedIndexes()).containsExactly(broken.id());
-    assertThat(status().instances().toString()).contains("by zero");
+    assertThat(status().instances().toString()).contains("is odd");
     var view = VIEW.withIndex(COUNT).withIndex(broken);
     assertThat(await(page(view, view.by(COUNT)))).hasSize(2);
     assertThat(failureOf(page(view, view.by(broken)))).contains("has failed");
@@ -127,6 +127,13 @@ public final class ViewMaintenanceStories {
         .extracting(ViewRow::value)
         .containsExactly(3L, 2L);
     awaitValue("the problem has ended", () -> problems().isEmpty());
+  }
+
+  private static long shareIfEven(long count) {
+    if (count % 2 == 1) {
+      throw new IllegalStateException("The count is odd.");
+    }
+    return 6 / count;
   }
 
   /** The application no longer starts the instance for "b", whose events are then deleted. */

@@ -41,9 +41,9 @@ public final class ProjectionRequestFormat {
           .add("rebuild-view/2", ChangeRebuild.class)
           .add("roll-back-view/1", RollBack.class, DONE)
           .add("clear-projection/1", Clear.class, DONE)
-          .add("read-projection/2", ReadProjection.class)
-          .add("watch-projection/2", WatchProjection.class)
-          .add("list-projections/2", ListProjections.class)
+          .add("read-projection/3", ReadProjection.class)
+          .add("watch-projection/3", WatchProjection.class)
+          .add("list-projections/3", ListProjections.class)
           .add("record-gap/1", RecordGap.class, DONE)
           .add("change-consent/1", ChangeConsent.class, DONE)
           .add(
@@ -60,7 +60,7 @@ public final class ProjectionRequestFormat {
                   (out, pages) -> out.list(pages, RowFormat::writePage),
                   in -> in.list(RowFormat::readPage)))
           .add("sample-rows/2", SampleRows.class)
-          .add("import-projection/2", ImportProjection.class, DONE)
+          .add("import-projection/3", ImportProjection.class, DONE)
           .build();
 
   private ProjectionRequestFormat() {}

@@ -90,7 +90,8 @@ class RetireInstanceTest {
   void slices() {
     var lower = new Feed(Feed.Kind.EVENTS_BY_TYPE, "Cart", 0, 511);
     var upper = new Feed(Feed.Kind.EVENTS_BY_TYPE, "Cart", 512, 1023);
-    register("a", A);
+    var orders = new Feed(Feed.Kind.EVENTS_BY_TYPE, "Order");
+    register("orders", orders);
     register("lower", lower);
     register("upper", upper);
     group.execute(commitOf("upper", 40));
@@ -99,6 +100,6 @@ class RetireInstanceTest {
     assertThat(holds()).contains(new Hold(NAME, upper, 40));
 
     group.execute(retirementOf("lower"));
-    assertThat(holds()).containsExactly(new Hold(NAME, A, 0));
+    assertThat(holds()).containsExactly(new Hold(NAME, orders, 0));
   }
 }
