@@ -10,6 +10,10 @@ final class OrderMutants {
   private static final String PROMISE = "own: no write commits below a watermark";
   private static final String CAUSE = "own: an effect follows its cause";
   private static final String WATERMARK = "internal/store/writer/Watermark.java";
+  private static final String SKIPS_NOTHING = "own: a reader skips nothing";
+  private static final String CURSOR = "internal/store/reader/Cursor.java";
+  private static final String PAGES = "internal/store/schema/SubscribedPages.java";
+  private static final String MATCHER = "internal/store/writer/SubscriptionMatcher.java";
 
   private OrderMutants() {}
 
@@ -54,6 +58,49 @@ final class OrderMutants {
             "own: a reader skips nothing",
             Story.READERS,
             edit("internal/store/reader/Cursor.java", "readTo < request.after()", "false")),
+        mutant(
+            "the page in the reply to a watch reaches beyond the committed writes",
+            SKIPS_NOTHING,
+            Story.SUBSCRIPTIONS,
+            edit(PAGES, "upTo(progress.lastOffset())", "upTo(Long.MAX_VALUE)")),
+        mutant(
+            "the page in the reply to a watch hides a gap",
+            "own: a projection learns of each gap",
+            Story.LIVE_QUERIES,
+            edit(PAGES, ".filter(page -> !page.hasGap())", "")),
+        mutant(
+            "the page in the reply to a watch ignores a deletion",
+            "own: only a projection sees a deleted event",
+            Story.LIVE_QUERIES,
+            edit(CURSOR, "after, maxBytes, reader.isForProjection()", "after, maxBytes, true")),
+        mutant(
+            "a watch that times out overlooks the latest commit",
+            SKIPS_NOTHING,
+            Story.SUBSCRIPTIONS,
+            edit(MATCHER, "examineNewWrites(); // A write", "// A write")),
+        mutant(
+            "a writer reports a feed as unchanged although it has forgotten writes",
+            SKIPS_NOTHING,
+            Story.SUBSCRIPTIONS,
+            edit(MATCHER, "hasMissedWrite ? List.of() : updates", "updates")),
+        mutant(
+            "a reader takes the page of a watch although it lacks the entries before it",
+            SKIPS_NOTHING,
+            Story.LIVE_QUERIES,
+            edit(CURSOR, "skipsNothing = after <= readTo", "skipsNothing = true")),
+        mutant(
+            "a reader takes the page of a watch although it has fetched these entries",
+            "own: a reader repeats nothing",
+            Story.CONCURRENT_FETCH,
+            edit(CURSOR, "first > readTo && !isFetching", "true")),
+        mutant(
+            "a new query waits for a watch that does not name it",
+            "own: a live query gets an event at once",
+            Story.LIVE_QUERIES,
+            edit(
+                "internal/store/reader/GroupWatch.java",
+                "subscribing.isSelective() && !isSuperseded",
+                "false")),
         mutant(
             "messages do not carry the logical clock",
             CAUSE,

@@ -696,6 +696,10 @@ public sealed interface EventRequest<R> {
       return new Fetch(slice, feed, numbers, seen, after, to, maxBytes, true);
     }
 
+    public Fetch upTo(long offset) {
+      return new Fetch(slice, feed, numbers, seen, after, offset, maxBytes, isForProjection);
+    }
+
     /** Reads to the end of the group. */
     public Fetch(int slice, Feed feed, long after) {
       this(slice, feed, SequenceRange.ALL, 0, after, Long.MAX_VALUE, FeedPage.MAX_BYTES);
@@ -720,7 +724,8 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Reads the progress of a group from its writer's memory.
+   * Reads the progress of a group from its writer's memory. As the long poll of a node's live
+   * queries, it also returns their new entries.
    *
    * @param slice any slice of the group
    * @param after the result names the topics of the writes above this offset
@@ -728,11 +733,24 @@ public sealed interface EventRequest<R> {
    *     must not be in the future
    * @param waits whether the writer holds the request for a while. The result may still fall short.
    *     Only a request that does not wait is linearizable
+   * @param subscriptions the feeds about which the result reports one by one
+   * @param isSelective whether the watch waits only for a write to the subscribed feeds. The result
+   *     then has no topics
    */
-  record Watch(int slice, long after, long atLeast, boolean waits)
+  record Watch(
+      int slice,
+      long after,
+      long atLeast,
+      boolean waits,
+      List<FeedSubscription> subscriptions,
+      boolean isSelective)
       implements WriterRead<GroupProgress> {
     /** Waits for a write above {@code after}. The wait needs no quorum. */
     public static final long NEXT_WRITE = -1;
+
+    public Watch(int slice, long after, long atLeast, boolean waits) {
+      this(slice, after, atLeast, waits, List.of(), false);
+    }
 
     public static Watch end(int slice) {
       return new Watch(slice, Long.MAX_VALUE, 0, false);

@@ -17,11 +17,18 @@ import java.util.Optional;
  *     has reached that offset
  * @param topics hashes of the tags, entity types and ids that were written after the reader's
  *     offset, so that only their queries fetch. Absent if the writer does not remember them: then
- *     all queries fetch
+ *     all queries fetch. Also absent after a selective watch
+ * @param updates one for each of the watch's subscriptions, in their order; or none, and then the
+ *     topics apply to the subscribed feeds too
  */
 public record GroupProgress(
     long watermark,
     long lastOffset,
     long lastBatch,
     long boundary,
-    Optional<List<Integer>> topics) {}
+    Optional<List<Integer>> topics,
+    List<FeedSubscription.Update> updates) {
+  public GroupProgress with(List<FeedSubscription.Update> newUpdates) {
+    return new GroupProgress(watermark, lastOffset, lastBatch, boundary, topics, newUpdates);
+  }
+}

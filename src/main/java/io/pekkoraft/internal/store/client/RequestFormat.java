@@ -62,7 +62,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Requests and their results between nodes. A request begins with the manifest of its kind, whose
- * format never changes, and with its sender. An append, rows and the page of a fetch are coded by
+ * format never changes, and with its sender. An append, rows, a fetch and a watch are coded by
  * hand, because they are the hot paths. All else is CBOR.
  *
  * <p>Events and payloads are not part of the CBOR. They follow it as <em>attachments</em>, in their
@@ -116,9 +116,9 @@ public final class RequestFormat {
         .add("append/2", Append.class, APPEND, DONE)
         .add("recover/3", Recover.class)
         .add("replay/2", Replay.class)
-        .add("fetch/2", Fetch.class, new Format<>(FeedFormat::writePage, FeedFormat::readPage))
+        .add("fetch/3", Fetch.class, FeedFormat.FETCH, FeedFormat.PAGE)
         .add("find-time/2", FindTime.class)
-        .add("watch/1", Watch.class)
+        .add("watch/2", Watch.class, FeedFormat.WATCH, FeedFormat.PROGRESS)
         .add("describe/1", Describe.class)
         .add("load-snapshot/3", LoadSnapshot.class)
         .add("save-snapshot/4", SaveSnapshot.class, DONE)

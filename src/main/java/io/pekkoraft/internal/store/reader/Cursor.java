@@ -5,10 +5,12 @@ import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.FeedSubscription;
 import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.schema.Topic;
 import java.util.Deque;
 import java.util.LinkedList;
+import java.util.Optional;
 
 /**
  * The position of a reader in one feed of one group, and the entries that it has read ahead.
@@ -20,7 +22,9 @@ import java.util.LinkedList;
  * </pre>
  *
  * <p>The cursor fetches only until {@code readTo} has reached {@code changedTo}. Otherwise it is
- * complete up to the watermark, which moves without a request of this cursor.
+ * complete up to the watermark, which moves without a request of this cursor. A live cursor that
+ * keeps up does not fetch at all, because its pages come with the replies to the {@link
+ * GroupWatch}.
  */
 final class Cursor {
   /** Pages double from this size, so a reader that stalls early has fetched little. */
@@ -66,6 +70,17 @@ final class Cursor {
   /** Whether a page may have events whose deletion was acknowledged before the query began. */
   private boolean mayReadStale;
 
+  /** Whether the cursor had read all earlier writes when it learned of the latest one. */
+  private boolean keepsUp;
+
+  /**
+   * The cursor fetches its first page itself. That fetch observes {@link #mayReadStale}, and fails
+   * only this reader if the name of the feed is invalid.
+   */
+  private boolean hasReceivedPage;
+
+  private long bufferedBytes;
+
   Cursor(Readers readers, FeedReader reader, FeedQuery rest, Feed feed, GroupWatch group) {
     this.readers = readers;
     this.reader = reader;
@@ -86,6 +101,7 @@ final class Cursor {
    * cursor skips to the old watermark here, and with the new one it would skip that write.
    */
   void changedUpTo(long offset) {
+    keepsUp = !isBehind();
     readTo = completeTo();
     changedTo = Math.max(changedTo, offset);
   }
@@ -131,10 +147,15 @@ final class Cursor {
 
   Entry take() {
     var entry = buffer.remove();
-    readers.budget.add(-entry.bytes());
+    addBufferedBytes(-entry.bytes());
     lastDelivered = entry.offset();
     numbers = numbers.after(entry.number());
     return entry;
+  }
+
+  private void addBufferedBytes(long bytes) {
+    bufferedBytes += bytes;
+    readers.budget.add(bytes);
   }
 
   /** Keeps the offset of the next entry, so that the merge knows when it is due. */
@@ -144,7 +165,7 @@ final class Cursor {
       readTo = bound();
       wasDropped = true;
       nextBytes = bytesOfEntry();
-      buffer.forEach(entry -> readers.budget.add(-entry.bytes()));
+      addBufferedBytes(-bufferedBytes);
       buffer.clear();
     }
   }
@@ -239,16 +260,71 @@ final class Cursor {
 
   private void received(FeedPage page) {
     if (!reader.hasEnded()) {
-      buffer.addAll(page.entries());
-      page.entries().forEach(entry -> readers.budget.add(entry.bytes()));
-      lastPageEntries = page.entries().size();
-      readTo = page.readTo();
-      nextBytes = page.nextBytes();
+      addToBuffer(page);
       if (page.hasGap()) {
         reader.reportGap();
       }
       reader.advance();
     }
+  }
+
+  private void addToBuffer(FeedPage page) {
+    buffer.addAll(page.entries());
+    page.entries().forEach(entry -> addBufferedBytes(entry.bytes()));
+    lastPageEntries = page.entries().size();
+    readTo = page.readTo();
+    nextBytes = page.nextBytes();
+    hasReceivedPage = true;
+  }
+
+  /**
+   * Describes the feed for a watch that waits for the writes above an offset.
+   *
+   * <p>The page begins at that offset, and not at {@link #readTo}, because the cursor's own fetch
+   * of the earlier entries may still be under way. The group checks that the offset belongs to its
+   * history, which proves the same for all entries before it.
+   */
+  FeedSubscription subscriptionAfter(long after) {
+    // The last page of a reply may begin just below this size, so a reply has up to twice as much.
+    var maxBytes = readers.budget.maxPageBytes() / 2;
+    var fetch =
+        new Fetch(
+            group.slice, feed, numbers, after, after, after, maxBytes, reader.isForProjection());
+    // A feed of one id is read by its sequence numbers, which may advance while the watch waits.
+    var wantsPage = feed.kind() != Feed.Kind.EVENTS_BY_ID && isLikelyToUsePage();
+    return new FeedSubscription(
+        topic(), feed.minSlice(), feed.maxSlice(), Optional.of(fetch).filter(unused -> wantsPage));
+  }
+
+  /** A cursor that is catching up, or whose consumer has stalled, would discard the page. */
+  private boolean isLikelyToUsePage() {
+    return hasReceivedPage
+        && (keepsUp || !isBehind())
+        && bufferedBytes < FIRST_PAGE_BYTES
+        && readers.budget.isAmple();
+  }
+
+  /**
+   * Takes a page from the reply to a watch, if the cursor's next fetch would return the same
+   * entries. Otherwise the cursor stays behind, and fetches. Call {@link #changedUpTo} first.
+   *
+   * @param after the offset after which the page begins
+   * @return whether it has taken the page. The caller must then advance the reader
+   */
+  boolean offer(FeedPage page, long after) {
+    var first = page.entries().isEmpty() ? page.readTo() : page.entries().get(0).offset();
+    var skipsNothing = after <= readTo;
+    var repeatsNothing = first > readTo && !isFetching;
+    // A deposed writer may lack a deletion that this cursor must see.
+    var isRecent = page.end() >= changedTo;
+    // The group has only checked the history up to the start of the page.
+    var isSameHistory = lastDelivered <= after;
+    var isUsable =
+        skipsNothing && repeatsNothing && isRecent && isSameHistory && !reader.hasEnded();
+    if (isUsable) {
+      addToBuffer(page);
+    }
+    return isUsable;
   }
 
   void close() {

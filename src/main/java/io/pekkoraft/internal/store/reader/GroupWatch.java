@@ -8,11 +8,19 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a node knows of one group. While it has live readers, one watch waits at the writer for the
- * next write. Only the cursors of that write's topics then fetch; for all others, the feed is
- * complete up to the watermark. So an idle reader causes no request.
+ * next write, so an idle reader causes no request. For a feed that has not changed, the reply only
+ * moves the watermark up to which the feed is complete.
+ *
+ * <p>The watch names the feeds of the live cursors as <em>subscriptions</em>. The writer then
+ * answers only after a write to one of them, and adds the new entries to its reply. So an event
+ * costs one request, and only on the nodes that read it.
+ *
+ * <p>A node may have too many live cursors to name them in each request. Its watch is then answered
+ * after any write, with the topics of that write, and the other cursors of these topics fetch.
  */
 final class GroupWatch {
 
@@ -22,13 +30,18 @@ final class GroupWatch {
   /** A pause delays the next event, so a single snapshot or other write must not cause one. */
   private static final int UNRELATED_BEFORE_PAUSE = 4;
 
+  /** Bounds the size of a watch, which is sent again after each reply. */
+  static final int MAX_SUBSCRIPTIONS = 64;
+
   final int slice;
   final FetchQueue fetches;
 
   private final Readers readers;
   private final Map<Integer, Set<Cursor>> byTopic = new LinkedHashMap<>();
   private final Set<FeedReader> awaitingWatermark = new LinkedHashSet<>();
-  private int liveCursors;
+
+  /** The oldest first, so that short queries do not take the subscriptions of projections. */
+  private final Set<Cursor> liveCursors = new LinkedHashSet<>();
 
   /** How many answers in a row have concerned no reader. */
   private long unrelated;
@@ -45,6 +58,15 @@ final class GroupWatch {
 
   /** Also true during the pause between two watches, so that a new reader starts no second one. */
   private boolean isAwaitingWrite;
+
+  /**
+   * The unanswered watch that has subscriptions. There is at most one, which bounds the memory for
+   * the pages in replies.
+   */
+  private @Nullable Watch subscribing;
+
+  /** True if {@link #subscribing} would not report the writes for a newer cursor. */
+  private boolean isSuperseded;
 
   private boolean isRaising;
 
@@ -65,8 +87,14 @@ final class GroupWatch {
 
   void subscribe(Cursor cursor) {
     byTopic.computeIfAbsent(cursor.topic(), topic -> new LinkedHashSet<>()).add(cursor);
-    liveCursors += cursor.reader.query().isLive() ? 1 : 0;
-    if (!isAwaitingWrite) {
+    if (!cursor.reader.query().isLive()) {
+      return;
+    }
+    liveCursors.add(cursor);
+    if (subscribing != null && subscribing.isSelective() && !isSuperseded) {
+      isSuperseded = true;
+      awaitWrite();
+    } else if (!isAwaitingWrite) {
       awaitWrite();
     }
   }
@@ -75,32 +103,61 @@ final class GroupWatch {
     byTopic.computeIfPresent(
         cursor.topic(),
         (topic, cursors) -> cursors.remove(cursor) && cursors.isEmpty() ? null : cursors);
-    liveCursors -= cursor.reader.query().isLive() ? 1 : 0;
+    liveCursors.remove(cursor);
     awaitingWatermark.remove(cursor.reader);
     fetches.remove(cursor);
   }
 
+  /**
+   * A request can't be canceled. So until a superseded watch is answered, the watches that replace
+   * it have no subscriptions, and wait for any write.
+   */
   private void awaitWrite() {
-    isAwaitingWrite = liveCursors > 0;
-    if (isAwaitingWrite) {
-      readers.ask(
-          new Watch(slice, lastOffset, Watch.NEXT_WRITE, true),
-          (progress, failure) -> {
-            if (failure != null) {
-              failed(failure);
-              if (liveCursors > 0) {
-                Readers.warnOfOutage(failure);
-              }
-            } else {
-              unrelated = learn(progress) ? 0 : unrelated + 1;
-              if (unrelated < UNRELATED_BEFORE_PAUSE) {
-                awaitWrite();
-                return;
-              }
-            }
-            readers.host.schedule(PAUSE, this::awaitWrite);
-          });
+    isAwaitingWrite = !liveCursors.isEmpty();
+    if (!isAwaitingWrite) {
+      return;
     }
+    var subscribers = liveCursors.stream().limit(isSuperseded ? 0 : MAX_SUBSCRIPTIONS).toList();
+    var watch =
+        new Watch(
+            slice,
+            lastOffset,
+            Watch.NEXT_WRITE,
+            /* waits= */ true,
+            subscribers.stream().map(cursor -> cursor.subscriptionAfter(lastOffset)).toList(),
+            /* isSelective= */ subscribers.size() == liveCursors.size());
+    if (!subscribers.isEmpty()) {
+      subscribing = watch;
+    }
+    readers.ask(watch, (progress, failure) -> onAnswer(watch, subscribers, progress, failure));
+  }
+
+  private void onAnswer(
+      Watch watch,
+      List<Cursor> subscribers,
+      @Nullable GroupProgress progress,
+      @Nullable Throwable failure) {
+    var hasSuccessor = watch == subscribing && isSuperseded;
+    if (watch == subscribing) {
+      subscribing = null;
+      isSuperseded = false;
+    }
+    if (hasSuccessor) {
+      return; // The watches that have replaced this one report all writes, and any outage.
+    }
+    if (failure != null) {
+      failed(failure);
+      if (!liveCursors.isEmpty()) {
+        Readers.warnOfOutage(failure);
+      }
+    } else {
+      unrelated = learn(progress, subscribers, watch.after()) ? 0 : unrelated + 1;
+      if (unrelated < UNRELATED_BEFORE_PAUSE) {
+        awaitWrite();
+        return;
+      }
+    }
+    readers.host.schedule(PAUSE, this::awaitWrite);
   }
 
   /** Wakes the reader after the next answer, which may still be below {@code offset}. */
@@ -125,23 +182,53 @@ final class GroupWatch {
   /**
    * Takes the answer to a watch after an earlier value of {@link #lastOffset}. Answers may come in
    * any order, and from deposed writers.
-   *
-   * @return whether it concerns a reader
    */
-  boolean learn(GroupProgress progress) {
+  void learn(GroupProgress progress) {
+    learn(progress, List.of(), 0);
+  }
+
+  /**
+   * @param subscribers the cursors of the watch's subscriptions, in their order
+   * @param after the offset after which the pages begin
+   * @return whether the answer concerns a reader
+   */
+  private boolean learn(GroupProgress progress, List<Cursor> subscribers, long after) {
+    var updates = progress.updates();
+    var changed = new LinkedHashSet<Cursor>();
+    // Without topics, any feed may have changed.
+    for (var topic : progress.topics().orElseGet(() -> List.copyOf(byTopic.keySet()))) {
+      changed.addAll(byTopic.getOrDefault(topic, Set.of()));
+    }
+    for (var i = 0; i < updates.size(); i++) {
+      if (!updates.get(i).hasChanged()) {
+        changed.remove(subscribers.get(i));
+      }
+    }
     var woken = new LinkedHashSet<>(awaitingWatermark);
     awaitingWatermark.clear();
-    // Without topics, any feed may have changed. The cursors learn it before the watermark moves.
-    for (var topic : progress.topics().orElseGet(() -> List.copyOf(byTopic.keySet()))) {
-      for (var cursor : byTopic.getOrDefault(topic, Set.of())) {
-        cursor.changedUpTo(progress.lastOffset());
-        woken.add(cursor.reader);
-      }
+    // The cursors learn of their changes before the watermark moves.
+    for (var cursor : changed) {
+      cursor.changedUpTo(progress.lastOffset());
+      woken.add(cursor.reader);
     }
     // The promise of a deposed writer holds too, so neither number ever has to fall.
     lastOffset = Math.max(lastOffset, progress.lastOffset());
     watermark = Math.max(watermark, progress.watermark());
-    woken.forEach(FeedReader::wake);
+    // All pages are taken first. A reader with several feeds would otherwise fetch the later ones.
+    var refilled = new LinkedHashSet<FeedReader>();
+    for (var i = 0; i < updates.size(); i++) {
+      var cursor = subscribers.get(i);
+      if (updates.get(i).page().filter(page -> cursor.offer(page, after)).isPresent()) {
+        refilled.add(cursor.reader);
+      }
+    }
+    for (var reader : woken) {
+      if (refilled.contains(reader)) {
+        reader.advance(); // Also without demand, because it enforces the budget.
+      } else {
+        reader.wake();
+      }
+    }
     return !woken.isEmpty();
   }
 

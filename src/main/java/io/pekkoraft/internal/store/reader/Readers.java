@@ -60,7 +60,7 @@ public final class Readers {
 
   private void watchGroups() {
     var fetches = Math.max(MIN_FETCHES_PER_GROUP, MAX_FETCHES / layout.count());
-    budget.divideAmong(layout.count() * fetches);
+    budget.divideAmong(layout.count() * (fetches + 1)); // The reply to a watch counts as a page.
     largeFetches = new FetchQueue(1);
     groups =
         layout.numbers().stream()

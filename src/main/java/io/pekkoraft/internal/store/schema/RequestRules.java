@@ -84,6 +84,11 @@ public final class RequestRules {
     return decided;
   }
 
+  /** Returns a handle that calls {@code reservation} as its {@link ReadHandle#reserve}. */
+  static ReadHandle reserving(ReadHandle handle, LongConsumer reservation) {
+    return new MeteredHandle(handle, reservation);
+  }
+
   /** Counts the bytes that are read. */
   private static final class MeteredHandle implements ReadHandle {
     private final ReadHandle handle;

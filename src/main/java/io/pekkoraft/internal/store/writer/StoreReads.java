@@ -1,9 +1,13 @@
 package io.pekkoraft.internal.store.writer;
 
+import io.pekkoraft.internal.store.EventRequest.Watch;
+import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.Workload;
 import io.pekkoraft.internal.store.schema.ProjectionDecider;
 import io.pekkoraft.internal.store.schema.RequestRules;
 import io.pekkoraft.internal.store.schema.RequestRules.Decided;
+import io.pekkoraft.internal.store.schema.SubscribedPages;
+import io.pekkoraft.internal.store.writer.WriterMessage.PagesRead;
 import io.pekkoraft.internal.store.writer.WriterMessage.ReadFailed;
 import io.pekkoraft.internal.store.writer.WriterMessage.StoreRead;
 import java.util.List;
@@ -80,6 +84,19 @@ final class StoreReads {
         onDecided.accept(jobs.get(i), decided.get(i));
       }
     }
+  }
+
+  /**
+   * Reads the pages for the reply to a watch. The read does not queue behind the fetches of this
+   * group, because each node has only one watch with subscriptions.
+   */
+  void readPages(WriterRequest job, Watch watch, GroupProgress progress) {
+    replica.read(
+        job.workload,
+        progress.lastBatch(),
+        handle -> SubscribedPages.addTo(progress, watch.subscriptions(), handle),
+        mailbox.<GroupProgress>pipe(
+            reply -> new PagesRead(session, job, reply), cause -> new ReadFailed(session, cause)));
   }
 
   void drain(Consumer<WriterRequest> action) {

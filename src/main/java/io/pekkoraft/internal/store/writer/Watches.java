@@ -6,10 +6,8 @@ import io.pekkoraft.internal.store.EventRequest.ProjectionWrite;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.schema.Topic;
+import io.pekkoraft.internal.store.schema.SubscribedPages;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,8 +19,8 @@ import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
 /**
- * Holds the {@link Watch}es of the reading nodes, and remembers the topics of the latest writes for
- * them. A watch is a request that waits at the writer for the next write, or for a watermark. The
+ * Holds the {@link Watch}es of the reading nodes. A watch is a request that waits at the writer for
+ * the next write, or for a watermark. Its reply has the new entries of the subscribed feeds. The
  * number of watches does not depend on the number of queries. A {@link ProjectionWatch} waits here
  * too, for the next write of its projection, and is then read like any other request.
  */
@@ -30,40 +28,32 @@ final class Watches {
   /** An answer after this time shows the reader that the leader is still there. */
   static final Duration MAX_HOLD = Duration.ofSeconds(2);
 
-  /** For all groups of a node together. */
-  static final int MAX_CHANGES = 32_768;
-
-  private record Change(long offset, int topic) {}
+  /** Adds the pages to a reply on a reader thread, and then has {@link #onPagesRead} called. */
+  interface PageReader {
+    void read(WriterRequest job, Watch watch, GroupProgress progress);
+  }
 
   private final Runnable startTimer;
-  private final int maxChanges;
   private final JobQueue jobs;
   private final Watermark watermark;
   private final LongSupplier lastBatch;
   private final Consumer<WriterRequest> read;
   private final Set<WriterRequest> held = new LinkedHashSet<>();
 
-  /** The newest first. */
-  private final Deque<Change> changes = new ArrayDeque<>();
+  private final PageReader pages;
+  private final RecentWrites writes;
 
-  /**
-   * The changes above this offset are remembered: none, until a reader asks. It rises when the
-   * oldest change is dropped. A reader that is further behind learns no topics, and fetches all its
-   * feeds.
-   */
-  private long rememberedAfter = Long.MAX_VALUE;
+  /** For each held watch that waits for the next write. */
+  private final Map<WriterRequest, SubscriptionMatcher> matchers = new LinkedHashMap<>();
+
+  /** The watches that are due, and whose pages are being read. */
+  private final Set<WriterRequest> awaitingPages = new LinkedHashSet<>();
 
   /** The last offset of the earlier sessions, whose writes may have changed anything. */
   private final long begunAt;
 
   /** The last write of each projection in this session, by its name. */
   private final Map<String, Long> lastOfProjection = new LinkedHashMap<>();
-
-  /**
-   * The last write that is not of a projection. A view's commit must not answer the watches of
-   * queries: it concerns no reader, so they would pause, and get the next event late.
-   */
-  private long lastOfEntities;
 
   private boolean isTimerSet;
 
@@ -77,21 +67,23 @@ final class Watches {
       JobQueue jobs,
       Watermark watermark,
       LongSupplier lastBatch,
-      Consumer<WriterRequest> read) {
+      Consumer<WriterRequest> read,
+      PageReader pages) {
     this.startTimer = startTimer;
-    this.maxChanges = MAX_CHANGES / groups;
     this.jobs = jobs;
     this.watermark = watermark;
     this.lastBatch = lastBatch;
     this.read = read;
     this.begunAt = watermark.lastCommitted();
-    this.lastOfEntities = begunAt;
+    this.pages = pages;
+    this.writes = new RecentWrites(groups, begunAt);
   }
 
   void hold(WriterRequest job) {
     held.add(job);
     if (job.request instanceof Watch watch && watch.atLeast() == Watch.NEXT_WRITE) {
-      rememberedAfter = Math.min(rememberedAfter, watermark.lastCommitted());
+      writes.startRemembering();
+      matchers.put(job, new SubscriptionMatcher(watch, writes));
     }
     if (!isTimerSet) {
       isTimerSet = true;
@@ -102,24 +94,15 @@ final class Watches {
   /** One timer serves all watches, so a watch may be held for less than {@link #MAX_HOLD}. */
   void answerAll() {
     isTimerSet = false;
-    drain(this::answer);
+    held.forEach(this::answer);
+    held.clear();
   }
 
   void committed(IdRequest<?> write, long offset) {
     if (write instanceof ProjectionWrite<?> ofProjection) {
       lastOfProjection.put(ofProjection.name(), offset);
-      return;
-    }
-    lastOfEntities = offset;
-    if (offset > rememberedAfter) {
-      Topic.forEachOf(
-          write,
-          topic -> {
-            changes.addFirst(new Change(offset, topic.hash()));
-            if (changes.size() > maxChanges) {
-              rememberedAfter = changes.removeLast().offset();
-            }
-          });
+    } else {
+      writes.add(write, offset);
     }
   }
 
@@ -146,9 +129,10 @@ final class Watches {
       return lastOfProjection.getOrDefault(watch.name(), begunAt) > watch.after();
     }
     var watch = (Watch) job.request;
-    return watch.atLeast() == Watch.NEXT_WRITE
-        ? lastOfEntities > watch.after()
-        : watermark.promise() >= watch.atLeast();
+    if (watch.atLeast() != Watch.NEXT_WRITE) {
+      return watermark.promise() >= watch.atLeast();
+    }
+    return watch.isSelective() ? matchers.get(job).hasMatch() : writes.lastOffset() > watch.after();
   }
 
   GroupProgress progress(Watch watch) {
@@ -157,34 +141,45 @@ final class Watches {
         watermark.lastCommitted(),
         lastBatch.getAsLong(),
         watermark.boundaryFrom(watch.atLeast()),
-        topicsAfter(watch.after()));
-  }
-
-  /**
-   * Empty if a write above the offset may be forgotten. An incomplete list would make readers skip
-   * its entries.
-   */
-  private Optional<List<Integer>> topicsAfter(long offset) {
-    return offset < Math.min(rememberedAfter, watermark.lastCommitted())
-        ? Optional.empty()
-        : Optional.of(
-            changes.stream()
-                .takeWhile(change -> change.offset() > offset)
-                .map(Change::topic)
-                .distinct()
-                .toList());
+        watch.isSelective() ? Optional.empty() : writes.topicsAfter(watch.after()),
+        List.of());
   }
 
   void drain(Consumer<WriterRequest> action) {
     held.forEach(action);
     held.clear();
+    matchers.clear();
+    awaitingPages.forEach(action);
+    awaitingPages.clear();
   }
 
   private void answer(WriterRequest job) {
     if (job.request instanceof Watch watch) {
-      jobs.end(job, progress(watch), null);
+      answer(job, watch);
     } else {
       read.accept(job);
+    }
+  }
+
+  /**
+   * The pages end at the last committed offset. No later writer can add an entry to them, so the
+   * reply needs no confirmation by a quorum.
+   */
+  private void answer(WriterRequest job, Watch watch) {
+    var matcher = matchers.remove(job);
+    var progress = matcher == null ? progress(watch) : progress(watch).with(matcher.updates());
+    if (SubscribedPages.areWanted(progress, watch.subscriptions())) {
+      awaitingPages.add(job);
+      pages.read(job, watch, progress);
+    } else {
+      jobs.end(job, progress, null);
+    }
+  }
+
+  /** Sends the reply, unless the watch was drained meanwhile. */
+  void onPagesRead(WriterRequest job, GroupProgress progress) {
+    if (awaitingPages.remove(job)) {
+      jobs.end(job, progress, null);
     }
   }
 }

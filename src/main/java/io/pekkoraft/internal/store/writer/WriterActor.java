@@ -22,6 +22,7 @@ import io.pekkoraft.internal.store.writer.WriterMessage.HandoverRead;
 import io.pekkoraft.internal.store.writer.WriterMessage.HeldFound;
 import io.pekkoraft.internal.store.writer.WriterMessage.LeadershipGained;
 import io.pekkoraft.internal.store.writer.WriterMessage.LeadershipLost;
+import io.pekkoraft.internal.store.writer.WriterMessage.PagesRead;
 import io.pekkoraft.internal.store.writer.WriterMessage.Pause;
 import io.pekkoraft.internal.store.writer.WriterMessage.Poll;
 import io.pekkoraft.internal.store.writer.WriterMessage.PollFailed;
@@ -183,6 +184,7 @@ final class WriterActor {
         .onMessage(ReadFailed.class, thenFlush(reply -> reply.session().end(reply.cause())))
         .onMessage(ClaimDue.class, thenFlush(due -> {}))
         .onMessage(WatchesDue.class, thenFlush(due -> due.session().onWatchesDue()))
+        .onMessage(PagesRead.class, thenFlush(read -> read.session().onPagesRead(read)))
         .onMessage(SweepDue.class, thenFlush(due -> due.sweeper().beginRound()))
         .onMessage(
             ProjectionsRead.class,

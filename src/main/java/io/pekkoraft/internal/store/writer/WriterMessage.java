@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.store.writer;
 
+import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.schema.HeldEvents;
@@ -83,6 +84,9 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record ReadFailed(WriterSession session, Throwable cause) implements WriterMessage {}
 
   record WatchesDue(WriterSession session) implements WriterMessage {}
+
+  record PagesRead(WriterSession session, WriterRequest watch, GroupProgress reply)
+      implements WriterMessage {}
 
   // The steps of a sweeper's round, in their order.
 

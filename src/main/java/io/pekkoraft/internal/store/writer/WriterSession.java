@@ -26,6 +26,7 @@ import io.pekkoraft.internal.store.writer.WriteSequencer.PendingWrite;
 import io.pekkoraft.internal.store.writer.WriterMessage.BatchAnswered;
 import io.pekkoraft.internal.store.writer.WriterMessage.BatchFailed;
 import io.pekkoraft.internal.store.writer.WriterMessage.Confirmed;
+import io.pekkoraft.internal.store.writer.WriterMessage.PagesRead;
 import io.pekkoraft.internal.store.writer.WriterMessage.StoreRead;
 import io.pekkoraft.internal.store.writer.WriterMessage.WatchesDue;
 import java.util.ArrayList;
@@ -120,7 +121,14 @@ final class WriterSession {
     var heads = new HeadCache(setup.headCacheBytes() / groups);
     var reads = new StoreReads(setup, replica, mailbox, this);
     this.watches =
-        new Watches(startTimer, groups, jobs, watermark, pipeline::lastCommitted, reads::add);
+        new Watches(
+            startTimer,
+            groups,
+            jobs,
+            watermark,
+            pipeline::lastCommitted,
+            reads::add,
+            reads::readPages);
 
     this.sweeper = new Sweeper(this, setup, replica, mailbox, jobs, pipeline::lastCommitted);
     this.decider = new RequestDecider(heads, reads, watches, sweeper, this::execute);
@@ -205,6 +213,10 @@ final class WriterSession {
 
   void onStoreRead(StoreRead read) {
     decider.onStoreRead(read);
+  }
+
+  void onPagesRead(PagesRead read) {
+    watches.onPagesRead(read.watch(), read.reply());
   }
 
   void onWatchesDue() {

@@ -58,11 +58,14 @@ import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Position;
+import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedRequests.EventPlace;
 import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
+import io.pekkoraft.internal.store.FeedSubscription;
+import io.pekkoraft.internal.store.FeedSubscription.Update;
 import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
@@ -158,7 +161,27 @@ class RequestFormatTest {
         new EventRequest.FindTime(1, 2, 3, 4),
         new TimeRanges(
             List.of(new TimeRanges.Range(5, 6)), 7, 4, List.of(new TimeRanges.Range(6, 7))));
-    assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, 2, Optional.of(List.of(-6))));
+    var fetch = new Fetch(1, new Feed(Feed.Kind.EVENTS_BY_TYPE, "A", 2, 3), 4).forProjection();
+    var entry = FeedPage.Entry.of(5, "A|1", TestEvents.event(1, "w", 2));
+    assertGolden(
+        new Watch(
+            1,
+            4,
+            Watch.NEXT_WRITE,
+            true,
+            List.of(
+                new FeedSubscription(-6, 2, 3, Optional.of(fetch)),
+                new FeedSubscription(7, 8, 9, Optional.empty())),
+            false),
+        new GroupProgress(
+            6,
+            5,
+            3,
+            2,
+            Optional.of(List.of(-6)),
+            List.of(
+                new Update(true, Optional.of(new FeedPage(List.of(entry), 5, 6, 0, false))),
+                new Update(false, Optional.empty()))));
   }
 
   @Test

@@ -7,7 +7,9 @@ import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
+import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.TestClient;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,9 +61,17 @@ public final class ScriptedStore implements TestClient {
     group.settle();
     clock = group.leader.clock.now();
     if (request instanceof Fetch && !reply.isCompletedExceptionally()) {
-      ((FeedPage) reply.join()).entries().forEach(entry -> fetchedBytes += entry.bytes());
+      count((FeedPage) reply.join());
+    } else if (request instanceof Watch) {
+      reply.thenAccept(
+          progress ->
+              ((GroupProgress) progress).updates().forEach(it -> it.page().ifPresent(this::count)));
     }
     return reply;
+  }
+
+  private void count(FeedPage page) {
+    page.entries().forEach(entry -> fetchedBytes += entry.bytes());
   }
 
   public ClusterClock clock() {
@@ -98,6 +108,12 @@ public final class ScriptedStore implements TestClient {
     return groups.stream().mapToInt(group -> group.log.size()).sum();
   }
 
+  /** The number of linearizable reads, each of which needs a round trip to a quorum. */
+  public synchronized int quorumReads() {
+    return groups.stream().mapToInt(group -> group.fenceReads).sum();
+  }
+
+  /** The size of all entries in the replies to fetches and watches. */
   public synchronized long fetchedBytes() {
     return fetchedBytes;
   }

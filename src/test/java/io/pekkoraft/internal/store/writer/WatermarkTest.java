@@ -95,7 +95,7 @@ class WatermarkTest {
   @DisplayName("a watch that is further behind than the writer remembers gets no list of topics")
   void forgets() {
     one.submit(NEXT);
-    for (var id = 0; id < Watches.MAX_CHANGES / 4; id++) {
+    for (var id = 0; id < RecentWrites.MAX_CHANGES / 4; id++) {
       one.submit(append("A|" + id, 1, 1));
     }
     group.settle();
