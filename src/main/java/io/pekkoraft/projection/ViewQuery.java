@@ -132,8 +132,9 @@ public final class ViewQuery<R, V> {
    * Continues after a page of the same query. The token may come from a client: no token selects a
    * row that the conditions exclude.
    *
-   * @param pageToken from that page. It is safe in a URL, and has the key and indexed value of a
-   *     row unencrypted
+   * @param pageToken from that page. It needs no escaping in a URL, but it is not encrypted: anyone
+   *     who has it can read the key and the indexed value of the next row. If these are
+   *     confidential, keep the token out of URLs and logs
    */
   public ViewQuery<R, V> after(String pageToken) {
     return with(parts.fixed(), parts.conditions(), parts.isDescending(), Optional.of(pageToken));
