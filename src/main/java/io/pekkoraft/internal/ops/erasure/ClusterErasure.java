@@ -24,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -44,7 +43,7 @@ import org.apache.pekko.Done;
 public final class ClusterErasure {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
-  private static final long POLL_MILLIS = 250;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final Progress SILENT = Progress.absent("It does not answer.");
   private static final Progress LOST =
       Progress.absent(
@@ -106,9 +105,9 @@ public final class ClusterErasure {
   public CompletableFuture<Done> erase(
       ErasureRequest request, Duration timeout, Executor executor) {
     var result = new CompletableFuture<Done>();
-    var start = System.nanoTime();
+    var start = clock.nanoTime();
     BooleanSupplier isLate =
-        () -> Duration.ofNanos(System.nanoTime() - start).compareTo(timeout) > 0;
+        () -> Duration.ofNanos(clock.nanoTime() - start).compareTo(timeout) > 0;
     follow(() -> begin(request), request, isLate, result, executor);
     return result;
   }
@@ -132,9 +131,10 @@ public final class ClusterErasure {
               } else if (isLate.getAsBoolean()) {
                 result.completeExceptionally(new TimeoutException(notErased(report)));
               } else if (!result.isDone()) {
-                CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS, executor)
-                    .execute(
-                        () -> follow(() -> progress(request), request, isLate, result, executor));
+                clock
+                    .orTimeout(new CompletableFuture<Void>(), POLL_INTERVAL)
+                    .whenComplete(
+                        (none, elapsed) -> follow(() -> progress(request), request, isLate, result, executor));
               }
             },
             executor);
