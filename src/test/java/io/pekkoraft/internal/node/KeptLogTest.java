@@ -3,8 +3,10 @@ package io.pekkoraft.internal.node;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
+import io.pekkoraft.admin.ProjectionStatus.Gap;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.node.KeptLedger.Get;
 import io.pekkoraft.internal.node.KeptLedger.Kind;
@@ -19,7 +21,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replays the log of {@link KeptLedger}, in which release 0.3.0 has refused several commands. */
+/**
+ * Replays the log of {@link KeptLedger}, in which release 0.3.0 has refused several commands, and
+ * continues {@link KeptProjection}.
+ */
 @Slow
 class KeptLogTest {
   /** The state that release 0.3.0 printed after one payment of each kind. */
@@ -56,6 +61,22 @@ class KeptLogTest {
     assertThat(FormatMarker.check(data).orElseThrow().version())
         .as("release 0.3.0 must refuse the directory")
         .isGreaterThan(8);
+  }
+
+  @Test
+  @DisplayName("a projection without a view continues at the offset that 0.3.0 has stored")
+  void continuesProjection() throws Exception {
+    unzip(Path.of("src/test/resources/logs/0.3.0-projection.zip"));
+    assertThat(FormatMarker.check(data).orElseThrow().version()).isEqualTo(8);
+
+    try (var kept = new KeptProjection(data)) {
+      kept.start();
+      await(Notebook.write(kept.system, KeptProjection.ID, "d"));
+      var status = kept.awaitProcessed("D");
+
+      assertThat(kept.handled).containsExactly("C", "D");
+      assertThat(status.gap()).isEqualTo(Gap.NONE);
+    }
   }
 
   private void unzip(Path zip) throws IOException {

@@ -608,7 +608,11 @@ class StoredFormatsTest {
     // The projection continues at its offset, so it adds only the two deposits since the start.
     assertThat(app.balances()).containsExactly(4L, 7L, 9L);
     app.projectBalances();
-    awaitValue(app::balances, List.of(4L, 8L, 10L)::equals);
+    await(ViewReader.of(app.system, BALANCES).awaitCurrent(List.of(Account.TAG), TIMEOUT));
+    assertThat(app.balances()).containsExactly(4L, 8L, 10L);
+    var status = await(projections.status(BALANCES.name()));
+    assertThat(status.gap()).isEqualTo(ProjectionStatus.Gap.NONE);
+    assertThat(status.rebuild()).isEmpty();
   }
 
   private static void zip(Path directory, Path target) throws IOException {

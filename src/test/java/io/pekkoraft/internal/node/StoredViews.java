@@ -128,6 +128,7 @@ final class StoredViews {
     assertInstancesAndSkips();
     assertOlderReleaseFails();
     assertHeldEventsArrive();
+    assertNewEventsArrive();
     assertRebuildContinues();
   }
 
@@ -176,6 +177,18 @@ final class StoredViews {
     assertThat(count("tea")).contains(5L);
     assertThat(count("rice")).as("no event is repeated").contains(2L);
     assertThat(await(projections.status(ORDERS.name())).gap()).isEqualTo(Gap.NONE);
+  }
+
+  /** The kept skip belongs to another entity, so it must not fail this wait. */
+  private void assertNewEventsArrive() throws Exception {
+    append(UPPER, 3, "rice");
+    await(reader().awaitEvent(UPPER, 3, TIMEOUT));
+
+    assertThat(count("rice")).contains(3L);
+    assertThat(positions(LINES.byKey().within(UPPER))).containsExactly(1L, 2L, 3L);
+    var status = await(projections.status(ORDERS.name()));
+    assertThat(status.gap()).isEqualTo(Gap.NONE);
+    assertThat(status.rebuild()).isEmpty();
   }
 
   private void assertRebuildContinues() throws Exception {

@@ -134,7 +134,8 @@ public final class ClusterErasure {
                 clock
                     .orTimeout(new CompletableFuture<Void>(), POLL_INTERVAL)
                     .whenComplete(
-                        (none, elapsed) -> follow(() -> progress(request), request, isLate, result, executor));
+                        (none, elapsed) ->
+                            follow(() -> progress(request), request, isLate, result, executor));
               }
             },
             executor);
