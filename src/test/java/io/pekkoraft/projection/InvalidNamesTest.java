@@ -1,9 +1,12 @@
 package io.pekkoraft.projection;
 
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ShardedProjection;
+import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.projection.Projection;
 import org.apache.pekko.projection.ProjectionId;
@@ -45,5 +48,30 @@ class InvalidNamesTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> init("a".repeat(256)))
         .withMessageContaining("255 characters");
+  }
+
+  @Test
+  @DisplayName("init rejects a name that it already runs, with any number of instances")
+  void secondInit() {
+    var config =
+        """
+        pekko.actor.provider = cluster
+        pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
+        pekko.cluster.jmx.enabled = off
+        """;
+    var node = ActorTestKit.create(ConfigFactory.parseString(config));
+    try {
+      ShardedProjection.Factory factory = (id, minSlice, maxSlice) -> projection(id);
+      ShardedProjection.init(node.system(), "book", 4, factory);
+
+      for (var instances : List.of(4, 2)) {
+        assertThatIllegalStateException()
+            .isThrownBy(() -> ShardedProjection.init(node.system(), "book", instances, factory))
+            .withMessageContaining("RaftProjection.eventsBySlices");
+      }
+      ShardedProjection.init(node.system(), "other", 4, factory);
+    } finally {
+      node.shutdownTestKit();
+    }
   }
 }

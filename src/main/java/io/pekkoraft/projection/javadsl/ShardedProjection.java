@@ -2,6 +2,7 @@ package io.pekkoraft.projection.javadsl;
 
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.projection.runtime.StoreProjection;
+import io.pekkoraft.internal.projection.view.LocalInstances;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -50,6 +51,9 @@ public final class ShardedProjection {
    * @param name of the projection, and of its view if it has one
    * @param instances from 1 to 1024
    * @throws IllegalArgumentException if the name is invalid, or the number is out of range
+   * @throws IllegalStateException if this actor system has initialized the name before. A
+   *     projection has one source; for several entity types, see {@link
+   *     RaftProjection#eventsBySlices}
    */
   public static void init(ActorSystem<?> system, String name, int instances, Factory factory) {
     init(system, name, instances, ShardedDaemonProcessSettings.create(system), factory);
@@ -73,6 +77,29 @@ public final class ShardedProjection {
     }
     // A daemon would start again and fail with it several times a second.
     StoreProjection.requireValid(ProjectionId.of(name, "0-" + (Slices.COUNT - 1)));
+    var local = LocalInstances.get(system);
+    if (!local.addSharded(name)) {
+      throw new IllegalStateException(
+          "ShardedProjection.init was already called for projection "
+              + name
+              + " on this node. To read several entity types, call it once, with"
+              + " RaftProjection.eventsBySlices and a list of the types as the source. For another"
+              + " handler, use another name.");
+    }
+    try {
+      startDaemons(system, name, instances, settings, factory);
+    } catch (RuntimeException e) {
+      local.removeSharded(name);
+      throw e;
+    }
+  }
+
+  private static void startDaemons(
+      ActorSystem<?> system,
+      String name,
+      int instances,
+      ShardedDaemonProcessSettings settings,
+      Factory factory) {
     // Under one name, the releases would share their daemons: a node would be asked for numbers
     // that it does not have, and during a rollout some slices would have no instance.
     var daemons = name + "-" + instances;

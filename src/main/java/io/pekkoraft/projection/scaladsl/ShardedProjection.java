@@ -18,6 +18,9 @@ public final class ShardedProjection {
    * @param name of the projection, and of its view if it has one
    * @param instances from 1 to 1024
    * @throws IllegalArgumentException if the name is invalid, or the number is out of range
+   * @throws IllegalStateException if this actor system has initialized the name before. A
+   *     projection has one source; for several entity types, see {@link
+   *     RaftProjection#eventsBySlices}
    */
   public static void init(ActorSystem<?> system, String name, int instances, Factory factory) {
     io.pekkoraft.projection.javadsl.ShardedProjection.init(system, name, instances, factory);

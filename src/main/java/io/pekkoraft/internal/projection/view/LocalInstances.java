@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -20,6 +22,9 @@ public final class LocalInstances implements Extension {
       new ExtensionKey<>(system -> new LocalInstances());
 
   private final AtomicLong numbers = new AtomicLong();
+
+  /** The projections that {@code ShardedProjection} runs in this actor system. */
+  private final Set<String> shardedNames = ConcurrentHashMap.newKeySet();
 
   /** By the numbers of their listings. */
   private final Map<Long, Report> reports = new ConcurrentSkipListMap<>();
@@ -71,6 +76,16 @@ public final class LocalInstances implements Extension {
    */
   public String newActorName(String prefix) {
     return prefix + "-" + numbers.incrementAndGet();
+  }
+
+  /** Returns false if {@code ShardedProjection} has been initialized with this name before. */
+  public boolean addSharded(String name) {
+    return shardedNames.add(name);
+  }
+
+  /** For an initialization that has failed, and may be repeated. */
+  public void removeSharded(String name) {
+    shardedNames.remove(name);
   }
 
   public Listing newListing() {
