@@ -19,17 +19,23 @@ import java.util.concurrent.CompletionStage;
 public final class OrderBook {
   public sealed interface Event extends CborSerializable {}
 
-  public record Named(String customer, String name) implements Event {}
+  /** What an entity of the type "Customer" persists. */
+  public sealed interface CustomerEvent extends Event {}
+
+  public record Named(String customer, String name) implements CustomerEvent {}
+
+  public record Forgotten(String customer) implements CustomerEvent {}
+
+  /** What an entity of the type "Order" persists. */
+  public sealed interface OrderEvent extends Event {}
 
   public record Placed(
       String order, String customer, Instant time, List<String> labels, List<Line> lines)
-      implements Event {}
+      implements OrderEvent {}
 
-  public record Shipped(String order) implements Event {}
+  public record Shipped(String order) implements OrderEvent {}
 
-  public record Cancelled(String order) implements Event {}
-
-  public record Forgotten(String customer) implements Event {}
+  public record Cancelled(String order) implements OrderEvent {}
 
   // CREATE TABLE customers (id text PRIMARY KEY, name text);
   public record Customer(String name) implements CborSerializable {}

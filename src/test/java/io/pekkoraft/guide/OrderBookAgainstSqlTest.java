@@ -6,9 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
+import io.pekkoraft.guide.OrderBook.Cancelled;
 import io.pekkoraft.guide.OrderBook.Customer;
+import io.pekkoraft.guide.OrderBook.Event;
+import io.pekkoraft.guide.OrderBook.Forgotten;
 import io.pekkoraft.guide.OrderBook.Line;
+import io.pekkoraft.guide.OrderBook.Named;
 import io.pekkoraft.guide.OrderBook.Order;
+import io.pekkoraft.guide.OrderBook.Placed;
+import io.pekkoraft.guide.OrderBook.Shipped;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.plugin.PluginStore;
@@ -24,6 +30,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,29 +65,35 @@ class OrderBookAgainstSqlTest {
         var sql = DriverManager.getConnection(postgres.url())) {
       var system = systems.start("node", "");
       var store = PluginStore.get(system);
-      var records = new ArrayList<EventRecord>();
+      var lastNumbers = new HashMap<String, Long>();
       original.createTables(sql);
       for (var event : OrderBookSql.history(1500, CUSTOMERS)) {
         original.process(sql, event);
-        records.add(
-            new EventRecord(
-                records.size() + 1,
-                0,
-                "w",
-                await(store.encode(event)),
-                "",
-                Optional.empty(),
-                Set.of()));
+        var entity = entityOf(event);
+        long number = lastNumbers.merge(entity, 1L, Long::sum);
+        var payload = await(store.encode(event));
+        var record = new EventRecord(number, 0, "w", payload, "", Optional.empty(), Set.of());
+        await(store.ask(new Append(entity, number - 1, List.of(record))));
       }
-      await(store.ask(new Append("Customer|all", 0, records)));
       var projection =
           OrderBookTest.projection(system, ProjectionId.of(OrderBook.VIEW.name(), "all"), 0, 1023);
       system.systemActorOf(ProjectionBehavior.create(projection), "order-book", Props.empty());
       var reader = ViewReader.of(system, OrderBook.VIEW);
-      await(reader.awaitCurrent(List.of("Customer"), Duration.ofMinutes(1)));
+      await(reader.awaitCurrent(List.of("Customer", "Order"), Duration.ofMinutes(1)));
 
       compare(new OrderBook(reader), sql);
     }
+  }
+
+  private static String entityOf(Event event) {
+    if (event instanceof Named named) {
+      return "Customer|" + named.customer();
+    } else if (event instanceof Forgotten forgotten) {
+      return "Customer|" + forgotten.customer();
+    } else if (event instanceof Placed placed) {
+      return "Order|" + placed.order();
+    }
+    return "Order|" + (event instanceof Shipped it ? it.order() : ((Cancelled) event).order());
   }
 
   private void compare(OrderBook view, Connection sql) throws Exception {

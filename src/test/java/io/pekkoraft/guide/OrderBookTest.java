@@ -19,7 +19,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.typed.EventEnvelope;
 import org.apache.pekko.projection.Projection;
 import org.apache.pekko.projection.ProjectionId;
-import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -69,8 +68,8 @@ class OrderBookTest {
       ActorSystem<?> system, ProjectionId id, int minSlice, int maxSlice) {
     return RaftProjection.exactlyOnce(
         id,
-        EventSourcedProvider.<Event>eventsBySlices(
-            system, RaftReadJournal.Identifier(), "Customer", minSlice, maxSlice),
+        RaftProjection.<Event>eventsBySlices(
+            system, RaftReadJournal.Identifier(), List.of("Customer", "Order"), minSlice, maxSlice),
         OrderBook.VIEW,
         (rows, envelope) -> OrderBook.process(rows, envelope.event()));
   }
