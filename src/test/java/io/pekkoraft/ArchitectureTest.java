@@ -517,6 +517,8 @@ class ArchitectureTest {
               "io.pekkoraft.persistence..")
           .and()
           .resideOutsideOfPackage("io.pekkoraft.tool.demo")
+          .and() // Its source provider names the offsets and envelopes of Persistence Query.
+          .haveNameNotMatching("io[.]pekkoraft[.]projection[.]\\w+[.]RaftProjection")
           .and() // Only parses what other journals have stored.
           .doNotHaveFullyQualifiedName("io.pekkoraft.tool.migration.PekkoEnvelopes")
           .should()

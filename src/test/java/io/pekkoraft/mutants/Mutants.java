@@ -65,6 +65,7 @@ final class Mutants {
             RepairMutants.all(),
             ReleaseMutants.all(),
             SliceMutants.all(),
+            SourceMutants.all(),
             LedgerMutants.all(),
             WaitMutants.all(),
             ViewMutants.all(),

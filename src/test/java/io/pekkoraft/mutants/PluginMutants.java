@@ -128,6 +128,6 @@ final class PluginMutants {
             "plugin: a current query misses the states that change meanwhile",
             QUERY,
             Story.ACTORS,
-            edit(ENTRIES, "query.feed().isOfStates() && !query.isLive()", "false")));
+            edit(ENTRIES, "query.firstFeed().isOfStates() && !query.isLive()", "false")));
   }
 }

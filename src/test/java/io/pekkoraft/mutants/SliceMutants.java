@@ -78,6 +78,6 @@ final class SliceMutants {
             "slices: a query reads slices that another instance owns",
             ONCE,
             Story.OWN_SLICES,
-            edit(OWN_SLICES, "Arrays.fill(processedTo, Long.MAX_VALUE);", "")));
+            edit(OWN_SLICES, "Arrays.fill(offsets, Long.MAX_VALUE);", "")));
   }
 }

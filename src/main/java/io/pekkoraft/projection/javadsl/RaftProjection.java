@@ -58,7 +58,8 @@ public final class RaftProjection {
    * nothing to group.
    *
    * @param projectionId its name must be that of the view, or the instance logs an error and ends
-   * @param sourceProvider each envelope must have an offset of its own
+   * @param sourceProvider must give each envelope an offset of its own, and keep their order. An
+   *     instance fails if its source merges, splits, reorders or repeats envelopes
    */
   public static <O, E, R> ExactlyOnceProjection<O, E> exactlyOnce(
       ProjectionId projectionId,

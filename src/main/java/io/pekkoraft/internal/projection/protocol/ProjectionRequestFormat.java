@@ -32,7 +32,7 @@ public final class ProjectionRequestFormat {
   public static final RequestFormat FORMAT =
       RequestFormat.builder()
           .attachment(Transaction.class, RowFormat::writeTransaction, RowFormat::readTransaction)
-          .add("register-projection/2", Register.class)
+          .add("register-projection/3", Register.class)
           .add("claim-slices/1", ClaimSlices.class, DONE)
           .add("retire-instance/1", RetireInstance.class)
           .add("commit-projection/2", Commit.class)

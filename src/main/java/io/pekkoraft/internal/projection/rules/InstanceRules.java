@@ -28,20 +28,26 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
       return change -> store(state.with(before.withGivenUp(false)), change);
     }
     requireSameNamespace(request, before);
-    // Each run reports its queries one by one, and must not give up the later ones.
+    // A source may open further queries later, and must not give those up.
     var isKnown = before.sources().containsAll(request.sources());
     if (!isKnown) {
       state.instances().forEach(other -> requireNoOverlap(request, other));
     }
+    var types = new EntityTypeRules(state, request.key(), request.sources());
+    types.requireSameTypes();
+    types.requireAddedTypesChecked(request.checkedTo());
     return claim(request.key(), isKnown ? before.sources() : request.sources());
   }
 
   /** Repeats the claim of an instance to its recorded sources. */
   Decision<Done> claim(String key) {
-    return state
-        .instance(key)
-        .map(instance -> claim(key, instance.sources()))
-        .orElse(change -> Done.done());
+    var instance = state.instance(key);
+    if (instance.isEmpty()) {
+      return change -> Done.done();
+    }
+    var sources = instance.get().sources();
+    new EntityTypeRules(state, key, sources).requireSameTypes();
+    return claim(key, sources);
   }
 
   private Decision<Done> claim(String key, List<Feed> sources) {

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.projection.runtime.SourceOrder.Guarantee;
 import io.pekkoraft.internal.projection.view.LocalInstances;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import java.util.List;
@@ -62,8 +63,8 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
   }
 
   @Override
-  boolean mayRepeat() {
-    return mode != Mode.AT_MOST_ONCE;
+  Guarantee guarantee() {
+    return mode == Mode.AT_MOST_ONCE ? Guarantee.AT_MOST_ONCE : Guarantee.AT_LEAST_ONCE;
   }
 
   @Override

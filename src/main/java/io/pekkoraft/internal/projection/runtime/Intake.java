@@ -53,6 +53,7 @@ final class Intake<O, E> implements QueryObserver {
   private final EnvelopeSource<O, E> source;
   private final RunSkips skips;
   private final RecordedSources sources;
+  private final SourceOrder order;
   private final Function<List<Feed>, CompletionStage<List<Share>>> shares;
   private final DroppedEntries dropped;
   private final LongFunction<CompletionStage<?>> recordGap;
@@ -77,6 +78,7 @@ final class Intake<O, E> implements QueryObserver {
       EnvelopeSource<O, E> source,
       RunSkips skips,
       RecordedSources sources,
+      SourceOrder order,
       Function<List<Feed>, CompletionStage<List<Share>>> shares,
       DroppedEntries dropped,
       LongFunction<CompletionStage<?>> recordGap) {
@@ -84,6 +86,7 @@ final class Intake<O, E> implements QueryObserver {
     this.source = source;
     this.skips = skips;
     this.sources = sources;
+    this.order = order;
     this.shares = shares;
     this.dropped = dropped;
   }
@@ -91,6 +94,7 @@ final class Intake<O, E> implements QueryObserver {
   @Override
   public void opens(FeedQuery query) {
     sources.add(query.feeds());
+    order.opens(query);
   }
 
   @Override
@@ -122,6 +126,7 @@ final class Intake<O, E> implements QueryObserver {
 
   @Override
   public void delivers(FeedQuery query, Feeds.Element<?> element) {
+    order.delivers(query, element.entry().offset());
     var earlier = lastDelivered.getAndSet(element);
     deliveredBytes.addAndGet(element.entry().bytes());
     if (!element.isPlaceToResume()) {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.projection.MergeableOffset;
@@ -27,9 +28,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * The stored offsets as one run has last read or written them. Its next commit builds on these, and
  * is refused if another run has changed one.
  *
- * <p>Thread-safe, by the only monitor in this package. The stream, its commits and the source's own
- * threads each need an answer at once, so messages would not do. It is held while the application's
- * serializer runs, so the {@link InstanceActor} never takes it.
+ * <p>Thread-safe, by a monitor. The stream, its commits and the source's own threads each need an
+ * answer at once, so messages would not do. It is held while the application's serializer runs, so
+ * the {@link InstanceActor} never takes it.
  *
  * <p>A source with a {@link MergeableOffset}, such as Kafka's, has an offset for each partition,
  * and its partitions move between the instances while these run. After such a rebalance, it may
@@ -39,6 +40,8 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 final class KnownOffsets {
   private static final Logger LOG = LoggerFactory.getLogger(KnownOffsets.class);
+
+  private static final int REMEMBERED_JUMPS = 256;
 
   private record Name(String key, boolean isOfPartition) {
     static Name of(StoredOffset offset) {
@@ -64,6 +67,12 @@ final class KnownOffsets {
 
   /** The partitions whose last envelope was dropped, so that each replay is logged once. */
   private final Set<Name> replaying = new HashSet<>();
+
+  /**
+   * For each partition, the latest ranges of offsets that the source has jumped over, as after a
+   * compaction: from the exclusive end of a range to its exclusive start.
+   */
+  private final Map<Name, TreeMap<Long, Long>> jumps = new HashMap<>();
 
   private record Delivery(Map<Name, Object> offsets, Object envelope, boolean isNew) {}
 
@@ -172,28 +181,50 @@ final class KnownOffsets {
       throw new IllegalStateException(
           "The offset of partition " + name.key() + " has gone back while another has advanced.");
     } else if (isExact || offset instanceof Number) {
+      rememberJump(name, offset);
       received.put(name, offset);
     }
     replaying.remove(name);
   }
 
+  private void rememberJump(Name name, Object offset) {
+    var from = position(name) instanceof Number last ? last.longValue() : -1;
+    if (offset instanceof Number to && to.longValue() - from > 1) {
+      var ranges = jumps.computeIfAbsent(name, any -> new TreeMap<>());
+      ranges.put(to.longValue(), from);
+      if (ranges.size() > REMEMBERED_JUMPS) {
+        ranges.pollFirstEntry();
+      }
+    }
+  }
+
+  /**
+   * Whether the source has jumped over this offset earlier in the run. Its envelope is then no
+   * repetition, and to drop it would lose it.
+   */
+  synchronized boolean wasOvertaken(MergeableOffset<?> offset) {
+    for (var entry : entriesOf(offset).entrySet()) {
+      var ranges = jumps.get(entry.getKey());
+      if (ranges != null && entry.getValue() instanceof Number number) {
+        var range = ranges.higherEntry(number.longValue());
+        if (range != null && range.getValue() < number.longValue()) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
   /**
    * A source that splits a record gives its parts the same offset. They must not be dropped as
-   * repetitions, and they can't be counted once either, because no source resumes between them.
+   * repetitions. {@link SourceOrder} decides whether the projection can take them.
    */
   private boolean isFurtherPart(Map<Name, Object> offsets, Object envelope) {
-    var isPart =
-        lastDelivery != null
-            && lastDelivery.isNew()
-            && lastDelivery.offsets().equals(offsets)
-            && !lastDelivery.envelope().equals(envelope)
-            && !KafkaCheck.isRecord(envelope);
-    if (isPart && isExact) {
-      throw new IllegalStateException(
-          "Two envelopes have the same MergeableOffset. Split a record in the handler, not in the"
-              + " source.");
-    }
-    return isPart;
+    return lastDelivery != null
+        && lastDelivery.isNew()
+        && lastDelivery.offsets().equals(offsets)
+        && !lastDelivery.envelope().equals(envelope)
+        && !KafkaCheck.isRecord(envelope);
   }
 
   private boolean isReached(Name name, Object offset) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.projection.runtime.SourceOrder.Guarantee;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.projection.state.ViewState.Table;
@@ -57,9 +58,13 @@ public abstract class Processing<E> {
 
   abstract Started<E> create(Run<?, E> run, boolean isStepwise);
 
+  Guarantee guarantee() {
+    return Guarantee.AT_LEAST_ONCE;
+  }
+
   /** Whether an envelope may take effect twice. */
-  boolean mayRepeat() {
-    return true;
+  final boolean mayRepeat() {
+    return guarantee() == Guarantee.AT_LEAST_ONCE;
   }
 
   /** The ids of the view's indexes; empty without a view. */
@@ -91,6 +96,7 @@ public abstract class Processing<E> {
                 .map(
                     result -> {
                       var received = (Received<E>) result.second();
+                      run.verifyOrder(() -> run.order.verifyOutOfFlow(received));
                       run.tell(observer -> observer.afterProcess(run.id, received.envelope()));
                       return received;
                     })

@@ -4,6 +4,9 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.projection.runtime.SourceOrder.Violation;
+import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Registration;
 import io.pekkoraft.internal.projection.state.ProjectionState;
@@ -16,6 +19,7 @@ import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.plugin.PluginStore;
+import io.pekkoraft.internal.store.reader.FeedReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -75,10 +79,13 @@ import scala.concurrent.ExecutionContextExecutor;
 final class Run<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(Run.class);
 
+  private static final Duration LOSS_RETRY = Duration.ofSeconds(1);
+
   final ActorSystem<?> system;
   final ProjectionId id;
   final Options<E> options;
   final KnownOffsets offsets;
+  final SourceOrder order;
   final Intake<O, E> intake;
   final RunSkips skips;
 
@@ -107,6 +114,9 @@ final class Run<O, E> {
   private final AtomicReference<CompletionStage<?>> lastCall =
       new AtomicReference<>(CompletableFuture.completedStage(Done.done()));
 
+  /** The write that marks the projection as incomplete. See {@link #verifyOrder}. */
+  private volatile CompletionStage<?> lossRecorded = CompletableFuture.completedStage(Done.done());
+
   /**
    * @param begunIn the result of a linearizable read
    * @param events must not block
@@ -127,6 +137,7 @@ final class Run<O, E> {
     this.begunIn = begunIn;
     this.events = events;
     this.offsets = new KnownOffsets(PluginStore.get(system), id.key(), !processing.mayRepeat());
+    this.order = new SourceOrder(processing.guarantee());
     this.gaps = new Gaps(stored, generation());
     this.kafka = new KafkaCheck(offsets::latest, () -> Stages.await(gaps.recordMissed()));
     this.sources =
@@ -140,6 +151,7 @@ final class Run<O, E> {
             source,
             skips,
             sources,
+            order,
             feeds -> failingRun(sharesOf(feeds)),
             dropped,
             start -> gaps.record(id.key(), start));
@@ -217,7 +229,8 @@ final class Run<O, E> {
             processing.indexes(),
             feeds,
             processing.release(),
-            processing.tables()));
+            processing.tables(),
+            Positions.numberOf(begunIn.offsetOf(id.key())).orElse(0)));
   }
 
   /**
@@ -315,6 +328,7 @@ final class Run<O, E> {
   private CompletionStage<Source<Done, NotUsed>> openSource(
       Processing.Started<E> handler, Optional<Throwable> initialOffsetFailure) {
     kafka.begin(source.provider());
+    order.beginsAfter(offsets.latest());
     return source
         .open()
         .apply(this::readOffset)
@@ -327,6 +341,8 @@ final class Run<O, E> {
                     .map(envelope -> receive(envelope, initialOffsetFailure))
                     .filter(this::isVerified)
                     .via(endingOnFailure())
+                    .via(new Lookahead<>(this::isStopping))
+                    .map(this::announce)
                     .via(handler.flow()),
             executor);
   }
@@ -353,6 +369,9 @@ final class Run<O, E> {
       return true;
     }
     kafka.inspect(partitions, envelope);
+    if (offsets.wasOvertaken(partitions)) {
+      throw stopFor(order.overtaken(partitions));
+    }
     return offsets.receive(partitions, envelope);
   }
 
@@ -360,8 +379,12 @@ final class Run<O, E> {
     if (initialOffsetFailure.isPresent()) {
       throw new CompletionException(initialOffsetFailure.get());
     }
-    tell(observer -> observer.beforeProcess(id, envelope));
     return intake.receive(envelope);
+  }
+
+  private Received<E> announce(Received<E> received) {
+    tell(observer -> observer.beforeProcess(id, received.envelope()));
+    return received;
   }
 
   /**
@@ -373,16 +396,52 @@ final class Run<O, E> {
   private boolean isVerified(Received<E> received) {
     var offset = received.offset();
     if (offset instanceof MergeableOffset) {
+      verifyOrder(() -> order.verify(received));
       intake.accept(received);
     } else if (source.verify().apply((O) offset)
         instanceof OffsetVerification.VerificationFailure<?> refusal) {
+      announce(received);
       LOG.warn("{} skips offset {}, as its source says: {}", id, offset, refusal.reason());
       return false;
     } else {
+      verifyOrder(() -> order.verify(received));
       intake.accept(received); // First, or DroppedEntries could take the offset for processed.
       offsets.receive(offset);
     }
     return true;
+  }
+
+  /** Runs a check of {@link #order}. A violation stops the run, and is thrown again. */
+  void verifyOrder(Runnable check) {
+    try {
+      check.run();
+    } catch (Violation violation) {
+      throw stopFor(violation);
+    }
+  }
+
+  private Violation stopFor(Violation violation) {
+    if (violation.losesEvent) {
+      lossRecorded = recordLoss();
+    }
+    runState.fail(violation);
+    stop();
+    return violation;
+  }
+
+  /** The next run would not see the loss, so this write outlasts an outage of the store. */
+  private CompletionStage<Done> recordLoss() {
+    return gaps.recordMissed()
+        .exceptionallyCompose(
+            failure -> {
+              if (!FeedReader.isOutage(Causes.unwrapped(failure))) {
+                return CompletableFuture.failedStage(failure);
+              }
+              var elapsed = new CompletableFuture<Done>();
+              Timers.once(
+                  system.scheduler(), LOSS_RETRY, () -> elapsed.complete(Done.done()), executor);
+              return elapsed.thenCompose(done -> recordLoss());
+            });
   }
 
   private CompletionStage<Done> end(CompletionStage<?> opened, @Nullable Throwable streamFailure) {
@@ -396,6 +455,7 @@ final class Run<O, E> {
     return ended(opened)
         .thenCompose(done -> ended(lastCall.get()))
         .thenCompose(done -> ended(dropped.saved()))
+        .thenCompose(done -> ended(lossRecorded))
         .thenComposeAsync(done -> stopHandler(), executor)
         .whenCompleteAsync((done, stopFailure) -> kafka.close(), executor)
         .handleAsync(
@@ -529,7 +589,7 @@ final class Run<O, E> {
   /** Stores an offset, with the skips that it passes. */
   CompletionStage<Done> save(Stream<Object> processed) {
     var passed = processed.toList();
-    var next = offsets.after(passed.stream(), instance().registration().run());
+    var next = offsetsToCommit(passed);
     var skipped = skips.passedBy(passed);
     return instance()
         .commit(next, skipped, Optional.empty())
@@ -540,6 +600,18 @@ final class Run<O, E> {
               return Done.done();
             },
             executor);
+  }
+
+  /**
+   * What a commit stores for the envelopes with these offsets.
+   *
+   * @throws Interrupted if {@link #order} has found since that the commit could lose an event
+   */
+  List<StoredOffset> offsetsToCommit(List<Object> processed) {
+    if (!processed.isEmpty() && !order.tryCommit(processed.get(processed.size() - 1))) {
+      throw new Interrupted();
+    }
+    return offsets.after(processed.stream(), instance().registration().run());
   }
 
   /** The offset behind these envelopes is stored. */

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.projection.runtime.SourceOrder.Guarantee;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.Skip;
@@ -58,8 +59,8 @@ public final class ViewProcessing<E> extends Processing<E> {
   }
 
   @Override
-  boolean mayRepeat() {
-    return false;
+  Guarantee guarantee() {
+    return Guarantee.EXACTLY_ONCE;
   }
 
   @Override
@@ -207,8 +208,7 @@ public final class ViewProcessing<E> extends Processing<E> {
     }
 
     List<StoredOffset> offsetsAfter(List<Indivisible> some) {
-      return run.offsets.after(
-          envelopesOf(some).map(Received::offset), run.instance().registration().run());
+      return run.offsetsToCommit(envelopesOf(some).map(Received::offset).toList());
     }
 
     List<Skip> skipsBefore(List<Indivisible> some) {

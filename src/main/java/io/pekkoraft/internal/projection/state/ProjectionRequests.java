@@ -61,6 +61,8 @@ public final class ProjectionRequests {
    * @param indexes the sorted ids of the view's indexes; empty if there is no view
    * @param sources none keeps the recorded ones
    * @param tables of the view, without their numbers
+   * @param checkedTo the offset of the instance when its run began. The run has made sure that it
+   *     needs no event up to there of an entity type that it adds to its sources
    */
   public record Register(
       String name,
@@ -69,8 +71,20 @@ public final class ProjectionRequests {
       Optional<List<String>> indexes,
       List<Feed> sources,
       Release release,
-      List<ViewState.Table> tables)
+      List<ViewState.Table> tables,
+      long checkedTo)
       implements Write<Registration> {
+
+    public Register(
+        String name,
+        long generation,
+        String key,
+        Optional<List<String>> indexes,
+        List<Feed> sources,
+        Release release,
+        List<ViewState.Table> tables) {
+      this(name, generation, key, indexes, sources, release, tables, Long.MAX_VALUE);
+    }
 
     public Register(
         String name,

@@ -76,6 +76,18 @@ public final class SliceHandover {
   }
 
   /**
+   * Whether an instance that owns slices would begin to read a further entity type from its offset.
+   * That counts as a handover, so a run that lacks the type can't commit any more.
+   */
+  public static boolean addsType(ProjectionState state, String key, List<Feed> sources) {
+    var instance = state.instanceOrNew(key);
+    return !instance.readShares().isEmpty()
+        && Positions.numberOf(state.offsetOf(key)).isPresent()
+        && Stream.concat(instance.sources().stream(), sources.stream()).allMatch(Feed::isBySlices)
+        && !sources.stream().allMatch(feed -> hasRead(instance, feed));
+  }
+
+  /**
    * Adjusts the shares of an instance whose offset an operator sets. If that goes back, all its
    * slices go back to it. If it goes forward, it still skips what former owners have processed.
    *
@@ -113,7 +125,7 @@ public final class SliceHandover {
       }
     }
 
-    if (taken.isEmpty() && !hasOtherSlices()) {
+    if (taken.isEmpty() && !hasOtherSlices() && !addsType(state, before.key(), sources)) {
       var shares = Stream.concat(before.ownership().shares().stream(), neverOwned.stream());
       return state.with(ownerOf(shares.toList()));
     }
@@ -172,9 +184,13 @@ public final class SliceHandover {
         || bySlices(sources).stream().anyMatch(it -> hasRead(it) && !before.sources().contains(it));
   }
 
-  /** Whether the instance has read any slices of the feed's entity type. */
   private boolean hasRead(Feed feed) {
-    return Stream.concat(before.sources().stream(), before.ownership().feeds().stream())
+    return hasRead(before, feed);
+  }
+
+  /** Whether an instance has read any slices of the feed's entity type. */
+  private static boolean hasRead(Instance instance, Feed feed) {
+    return Stream.concat(instance.sources().stream(), instance.ownership().feeds().stream())
         .anyMatch(it -> it.inAllSlices().equals(feed.inAllSlices()));
   }
 

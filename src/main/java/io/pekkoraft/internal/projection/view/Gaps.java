@@ -8,8 +8,10 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.SliceHandover;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Position;
+import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
 import io.pekkoraft.internal.store.SourceBacklog;
@@ -87,17 +89,24 @@ public record Gaps(StoredProjection stored, long generation) {
   private CompletionStage<Optional<String>> objection(
       ProjectionState begunIn, ProjectionState state, String key, Feed feed, long acceptedTo) {
     var offset = Positions.numberOf(begunIn.offsetOf(key));
+    var instance = begunIn.instanceOrNew(key);
     var isAdded =
-        state.view().isPresent()
+        (state.view().isPresent() || SliceHandover.addsType(begunIn, key, List.of(feed)))
             && !state.skips().isMoved()
-            && !begunIn.instanceOrNew(key).sources().isEmpty();
+            && !instance.sources().isEmpty();
     var start = isAdded ? OptionalLong.of(0) : Positions.numberOf(state.offsetOf(key));
     if (start.isEmpty()) { // Where a time or a foreign offset begins, only its query knows.
       return completedStage(Optional.empty());
     }
     var neededAfter = Math.max(start.getAsLong(), acceptedTo);
     var needed = List.of(new Position(feed, Optional.empty(), OptionalLong.of(neededAfter)));
-    var passedTo = isAdded ? offset.orElse(0) : 0;
+    // Slices that the instance has taken over may be ahead of its offset.
+    var passedTo =
+        isAdded
+            ? instance.readShares().stream()
+                .mapToLong(Share::after)
+                .reduce(offset.orElse(0), Math::max)
+            : 0;
     var isPassed =
         passedTo <= neededAfter
             ? completedStage(false)

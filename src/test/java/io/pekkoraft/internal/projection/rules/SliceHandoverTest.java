@@ -222,8 +222,9 @@ class SliceHandoverTest {
   }
 
   @Test
-  @DisplayName("an instance that reports its queries one by one is not interrupted")
+  @DisplayName("an instance with its own offsets may report its queries one by one, uninterrupted")
   void severalQueries() {
+    group.execute(prepare("a", RUN, Optional.of(new Payload(1, "", Bytes.EMPTY))));
     var invoices = new Feed(Feed.Kind.EVENTS_BY_TYPE, "Invoice");
     for (var run = 0; run < 2; run++) {
       register("a", slices(0, 1023));

@@ -22,6 +22,7 @@ class IntakeTest {
           new EnvelopeSource<>(null, null, it -> it, it -> 0, null, Optional.empty(), false),
           null,
           null,
+          new SourceOrder(SourceOrder.Guarantee.EXACTLY_ONCE),
           null,
           null,
           null);

@@ -133,14 +133,26 @@ class KnownOffsetsTest {
   }
 
   @Test
-  @DisplayName("the parts of a split record are refused for a view, and never dropped in silence")
+  @DisplayName("the parts of a split record are never dropped in silence")
   void splitRecord() {
-    known.receive(at(1), "first part");
-    assertThatThrownBy(() -> known.receive(at(1), "second part"))
-        .hasMessageContaining("Split a record in the handler");
+    for (var isExact : List.of(true, false)) {
+      known = ofRun(isExact);
+      known.receive(at(1), "first part");
 
-    known = ofRun(/* isExact= */ false);
-    known.receive(at(1), "first part");
-    assertThat(known.receive(at(1), "second part")).isTrue();
+      assertThat(known.receive(at(1), "second part")).isTrue();
+    }
+  }
+
+  @Test
+  @DisplayName("a record that a later one has overtaken is told from those of a replay")
+  void overtakenRecord() {
+    known.learn(stored(2, 1, RIVAL));
+    deliver(3, 6);
+    commit(6);
+    known.learnPartitions(stored(9, 4, RIVAL));
+    deliver(10);
+
+    assertThat(LongStream.range(0, 12).filter(it -> known.wasOvertaken(at(it))))
+        .containsExactly(4L, 5L);
   }
 }

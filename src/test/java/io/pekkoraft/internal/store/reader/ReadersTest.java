@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -130,6 +131,38 @@ class ReadersTest {
     next(open(TAG, true));
 
     assertThat(requests).containsExactly("Watch", "Fetch", "Fetch");
+  }
+
+  @Test
+  @DisplayName("several entity types are read in the one order, with one group and with many")
+  void severalFeeds() {
+    var feeds = Stream.of("A", "B").map(it -> new Feed(Kind.EVENTS_BY_TYPE, it, 100, 900)).toList();
+    for (var groups : List.of(1, 16)) {
+      useGroups(groups);
+      var random = new Random(groups);
+      var live = readers.open(FeedQuery.resuming(feeds, 0, true));
+      var ofLive = new ArrayList<Entry>();
+      var chunk = next(live);
+      for (var id = 0; id < 600; id++) {
+        store.write(append("ABC".charAt(random.nextInt(3)) + "|" + random.nextLong(), 1, 2));
+        // The first half is a backlog, and the reader follows the second half write by write.
+        for (var round = 0; id >= 300 && round < 5; round++) {
+          pass(Duration.ofMillis(20));
+          for (; chunk.isDone(); chunk = next(live)) {
+            ofLive.addAll(chunk.join());
+          }
+        }
+      }
+      live.close();
+
+      var expected =
+          rest(open(new Feed(Kind.ALL_EVENTS, "", 100, 900), false)).stream()
+              .filter(it -> !it.persistenceId().startsWith("C"))
+              .toList();
+      assertThat(ofLive).hasSizeGreaterThan(300).isEqualTo(expected);
+      assertThat(rest(readers.open(FeedQuery.resuming(feeds, expected.get(99).offset(), false))))
+          .isEqualTo(expected.subList(100, expected.size()));
+    }
   }
 
   private void writeToRandomGroups(int events) {

@@ -354,6 +354,41 @@ class ExportSourceTest {
     }
   }
 
+  @Test
+  @DisplayName("a view over two entity types continues in commit order, with more groups")
+  void severalTypes() throws Exception {
+    try (var app = new App("types", 1)) {
+      app.persist("A|1", 1, "a", "t", 0);
+      app.persist("B|2", 1, "b", "t", 0);
+      joinBothTypes(app);
+      app.awaitRow("types", "all", "ab");
+      await(app.projections.pause("types"));
+      app.persist("B|3", 1, "c", "t", 0);
+      app.persist("A|4", 1, "d", "t", 0);
+      app.export("types.jsonl");
+    }
+
+    Shell.run(migrate("types.jsonl", "types-copy", 3)).exits(0);
+
+    try (var app = new App("types-copy", 3)) {
+      app.persist("B|5", 1, "e", "t", 0);
+      await(app.projections.resume("types"));
+      joinBothTypes(app);
+      app.awaitRow("types", "all", "abcde");
+    }
+  }
+
+  private static void joinBothTypes(App app) {
+    var projection =
+        RaftProjection.exactlyOnce(
+            ProjectionId.of("types", "all"),
+            RaftProjection.<String>eventsBySlices(
+                app.system, RaftReadJournal.Identifier(), List.of("A", "B"), 0, 1023),
+            View.of("types", String.class),
+            (rows, it) -> rows.update("all", "", text -> text + it.event()));
+    app.system.systemActorOf(ProjectionBehavior.create(projection), "types", Props.empty());
+  }
+
   private static Register readingSlicesUpTo(int maxSlice) {
     var source = new Feed(Feed.Kind.EVENTS_BY_TYPE, "A", 0, maxSlice);
     return new Register("sliced", 0, "k", Optional.empty(), List.of(source));

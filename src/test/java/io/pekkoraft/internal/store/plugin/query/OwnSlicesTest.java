@@ -28,4 +28,17 @@ class OwnSlicesTest {
     assertThat(own.includes(entry("Order|1", 71))).isTrue();
     assertThat(own.includes(entry("Order|2", 71))).isFalse();
   }
+
+  @Test
+  @DisplayName("each entity type continues where its own former owner has stopped")
+  void severalTypes() {
+    var both =
+        new OwnSlices(
+            List.of(
+                new Share(new Feed(Feed.Kind.EVENTS_BY_TYPE, "Customer"), 70),
+                new Share(new Feed(Feed.Kind.EVENTS_BY_TYPE, "Order"), 90)));
+
+    assertThat(both.includes(entry("Customer|1", 80))).isTrue();
+    assertThat(both.includes(entry("Order|1", 80))).isFalse();
+  }
 }
