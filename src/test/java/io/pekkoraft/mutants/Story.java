@@ -163,6 +163,7 @@ enum Story implements LongFunction<String> {
   SLOW_INSTANCE(5, ViewStories::slowInstance),
   NEW_INDEX(10, ViewStories::newIndex),
   FAILED_INDEX(1, ViewMaintenanceStories::failedIndex),
+  FAILED_BACKFILL(1, ViewMaintenanceStories::failedBackfill),
   FAILED_INDEX_RULES(1, new UnitTests("projection.rules.FailedIndexTest")),
   RETIRED_INSTANCE(1, ViewMaintenanceStories::retiredInstance),
   RETIREMENT_RULES(1, new UnitTests("projection.rules.RetireInstanceTest")),

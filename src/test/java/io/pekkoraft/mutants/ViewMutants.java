@@ -181,6 +181,14 @@ final class ViewMutants {
             Story.FAILED_INDEX,
             edit(ROW_CODEC, "id -> true", "id -> false")),
         mutant(
+            "index: a failed step of the backfill ends the run",
+            BESIDE,
+            Story.FAILED_BACKFILL,
+            edit(
+                "internal/projection/runtime/Run.java",
+                "onExecutor(() -> upkeep(state))",
+                "failingRun(onExecutor(() -> upkeep(state)))")),
+        mutant(
             "index: a failed index stops the event that writes the row",
             BESIDE,
             Story.FAILED_INDEX,

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -127,6 +128,30 @@ public final class ViewMaintenanceStories {
         .extracting(ViewRow::value)
         .containsExactly(3L, 2L);
     awaitValue("the problem has ended", () -> problems().isEmpty());
+  }
+
+  /** The backfill itself fails for a while, for a reason that says nothing about the index. */
+  public static void failedBackfill(long seed) {
+    run(seed, ViewMaintenanceStories::failedBackfill);
+  }
+
+  private void failedBackfill() {
+    var lacksMemory = new AtomicBoolean(true);
+    var index =
+        ViewIndex.<Long>number(
+            "count",
+            count -> {
+              if (count == 1 && lacksMemory.get()) {
+                throw new OutOfMemoryError("It is thrown on purpose.");
+              }
+              return count;
+            });
+    deploy(VIEW.withIndex(index));
+    awaitStatus("the status shows the failure", it -> it.toString().contains("on purpose"));
+    assertThat(status().state()).isEqualTo(ProjectionStatus.State.RUNNING);
+
+    lacksMemory.set(false);
+    awaitStatus("the index is filled", it -> it.view().orElseThrow().incompleteIndexes().isEmpty());
   }
 
   private static long shareIfEven(long count) {

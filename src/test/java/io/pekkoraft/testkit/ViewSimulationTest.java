@@ -118,4 +118,11 @@ class ViewSimulationTest {
   void unusedTag() {
     ViewMaintenanceStories.unusedTag(1);
   }
+
+  @Test
+  @FullTier
+  @DisplayName("a backfill that fails is repeated, and no instance restarts")
+  void failedBackfill() {
+    ViewMaintenanceStories.failedBackfill(1);
+  }
 }
