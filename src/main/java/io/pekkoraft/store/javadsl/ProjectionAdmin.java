@@ -323,8 +323,8 @@ public final class ProjectionAdmin {
 
   /**
    * Retires an instance that the application no longer starts, for example because its tag is no
-   * longer used. Deletions, erasures and rebuilds then no longer wait for the instance, and the
-   * status no longer lists it. If it starts again, it continues from its offset.
+   * longer used. Deletions and rebuilds then no longer wait for the instance, and the status no
+   * longer lists it. If it starts again, it continues from its offset.
    *
    * <p>A view keeps the rows that the instance has written, until a rebuild. The view is
    * {@linkplain ProjectionStatus#isIncomplete incomplete} as soon as the instance's source has an

@@ -397,8 +397,9 @@ final class ProjectionCommands {
     private String effect() {
       var ofView =
           ". The view keeps the instance's rows until a rebuild, and is incomplete as soon as the"
-              + " instance's source has an event that it has not processed";
-      return "lets deletions and erasures go on without instance "
+              + " instance's source has an event that it has not processed. If such an event is"
+              + " deleted, an erasure waits for a rebuild";
+      return "lets deletions go on without instance "
           + instance
           + " of "
           + name
