@@ -55,6 +55,7 @@ final class Mutants {
             ClockMutants.all(),
             LockMutants.all(),
             JournalMutants.all(),
+            LocalReadMutants.all(),
             DeletionMutants.all(),
             UpkeepMutants.all(),
             RecoveryMutants.all(),

@@ -14,6 +14,7 @@ import io.pekkoraft.testkit.JournalStories;
 import io.pekkoraft.testkit.LeaderActorStories;
 import io.pekkoraft.testkit.LedgerChaos;
 import io.pekkoraft.testkit.LedgerStories;
+import io.pekkoraft.testkit.LocalReadStories;
 import io.pekkoraft.testkit.NotificationChaos;
 import io.pekkoraft.testkit.NotificationStories;
 import io.pekkoraft.testkit.RecoveryStories;
@@ -169,6 +170,8 @@ enum Story implements LongFunction<String> {
   RETIREMENT_RULES(1, new UnitTests("projection.rules.RetireInstanceTest")),
   OVERLAPPING_RANGES(5, ShelfLoad::overlappingRanges),
   LARGE_CHANGES(10, ShelfLoad::largeChanges),
+  LOCAL_READS(1, new UnitTests("projection.view.LocalReadsTest")),
+  WITHOUT_USABLE_REPLICA(1, LocalReadStories::withoutUsableReplica),
   ROW_BUFFER(1, new UnitTests("projection.view.RowBufferTest")),
   VIEW_CHANGE(1, new UnitTests("projection.rules.ViewChangeTest")),
   EMPTY_RANGES(1, new UnitTests("store.rocksdb.EmptyRangesTest")),

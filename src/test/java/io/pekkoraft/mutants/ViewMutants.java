@@ -119,8 +119,8 @@ final class ViewMutants {
             Story.UNREADABLE_EVENT,
             edit(
                 "internal/projection/view/ViewWriter.java",
-                "buffer.done()), skips, Optional.of(transaction)",
-                "buffer.done()), List.of(), Optional.of(transaction)")),
+                "offsets, skips, Optional.of(transaction)",
+                "offsets, List.of(), Optional.of(transaction)")),
         mutant(
             "projection: a skip is recorded before an offset passes it",
             SKIPS,

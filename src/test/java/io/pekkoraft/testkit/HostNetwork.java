@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
@@ -32,6 +33,7 @@ final class HostNetwork {
   private final List<Disturbance> disturbances = new ArrayList<>();
   private final Map<Link, Long> lastArrivals = new HashMap<>();
   private boolean flipsBulkReply;
+  private Consumer<NodeMessage> observer = message -> {};
 
   private record Link(PeerId from, PeerId to) {}
 
@@ -74,6 +76,11 @@ final class HostNetwork {
   /** Flips a bit in the next piece of a file, as a faulty memory might. */
   void flipNextBulkReply() {
     flipsBulkReply = true;
+  }
+
+  /** Passes each further message that a host sends to the observer, even if it is then lost. */
+  void observe(Consumer<NodeMessage> observer) {
+    this.observer = observer;
   }
 
   void heal() {
@@ -127,6 +134,7 @@ final class HostNetwork {
 
     @Override
     public void send(Address to, NodeMessage message, int bytes) {
+      observer.accept(message);
       var receiver = endpoints.get(to);
       if (receiver == null || !isIntact(node, receiver.node)) {
         return;

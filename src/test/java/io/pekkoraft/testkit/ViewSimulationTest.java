@@ -68,6 +68,26 @@ class ViewSimulationTest {
   }
 
   @Test
+  @DisplayName("at 20 events a second, most transactions on followers need no read from the leader")
+  void localReadsOfFewEvents() {
+    LocalReadStories.fewEvents(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("at 200 events a second, followers still serve reads")
+  void localReadsOfManyEvents() {
+    LocalReadStories.manyEvents(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("an instance goes on if its node has no replica, or if its disk stalls")
+  void withoutUsableReplica() {
+    LocalReadStories.withoutUsableReplica(1);
+  }
+
+  @Test
   @DisplayName("instances that query and change overlapping ranges take effect in a serial order")
   void overlappingRanges() {
     ShelfLoad.overlappingRanges(1);

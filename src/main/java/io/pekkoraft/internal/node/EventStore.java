@@ -118,7 +118,8 @@ public final class EventStore {
                 clock.nanoTime(),
                 (mayBeStale, callback) ->
                     client().holds(mayBeStale, raft.client().timeout()).whenComplete(callback)));
-    this.client = new EventRouter(system, placement, raft, writers, ProjectionCalls.PROTOCOL);
+    this.client =
+        new EventRouter(system, placement, raft, writers, replicas, ProjectionCalls.PROTOCOL);
     EventServer.start(system, placement, writers, ProjectionCalls.PROTOCOL);
     this.removalGuard = new RemovalGuard(system, placement);
     system.systemActorOf(

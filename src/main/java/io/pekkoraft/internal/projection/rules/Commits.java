@@ -165,9 +165,10 @@ final class Commits {
    * Returns whether all that the transaction has read is unchanged, and loads the rows that it
    * replaces.
    *
-   * <p>A run reads only after its previous commit. If nobody else has changed a row since, the rows
-   * are as it has read them, and a second lookup is needed only to find their index entries, or
-   * their versions.
+   * <p>The reads of a run include its previous commit, also if a follower has served them ({@link
+   * LocalReadRule}). If nobody else has changed a row since that commit, the rows are as the run
+   * has read them, and a second lookup is needed only to find their index entries, or their
+   * versions.
    */
   private boolean validate(Transaction transaction, ViewState view) {
     var run = transaction.reservation().run();

@@ -67,7 +67,7 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<D
   @Override
   public Decision<?> commit(Commit commit) {
     var instance = commit.transaction().flatMap(Transaction::instance);
-    var isPaused = instance.isPresent() && generation.state(instance).pauseOf(instance).isPaused();
+    var isPaused = instance.filter(generation::isPaused).isPresent();
     var isFrozen = generation.header().isFrozen() && !commit.offsets().isEmpty();
     if (isPaused || isFrozen || !generation.is(commit.generation())) {
       return result(Outcome.INTERRUPTED);

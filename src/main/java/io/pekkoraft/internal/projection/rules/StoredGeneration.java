@@ -128,6 +128,13 @@ final class StoredGeneration {
         rebuilding().map(it -> it.state(key)));
   }
 
+  /** Whether an instance is paused. Each commit asks, so this reads only the instance's record. */
+  boolean isPaused(String instance) {
+    var key = Optional.of(instance);
+    var instances = values(key, keys::instance).map(ProjectionRecords::instance).toList();
+    return new ProjectionState(name, header, view(), instances, List.of()).pauseOf(key).isPaused();
+  }
+
   /** A generation may have a gap before it begins, so this takes the keys of any generation. */
   Gap gapIn(ProjectionKeys generation) {
     return store.get(generation.gap()).map(ProjectionRecords::gap).orElse(Gap.NONE);

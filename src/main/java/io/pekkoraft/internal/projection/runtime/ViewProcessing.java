@@ -186,15 +186,15 @@ public final class ViewProcessing<E> extends Processing<E> {
 
     /** Removes the steps that it has committed. A failure belongs to the first that is left. */
     CompletionStage<Optional<Throwable>> commitSome() {
-      return run.backOnExecutor(
-              writer.commitSome(
-                  steps,
-                  count -> offsetsAfter(steps.subList(0, count)),
-                  count -> skipsBefore(steps.subList(0, count))))
+      return writer
+          .commitSome(
+              steps,
+              count -> offsetsAfter(steps.subList(0, count)),
+              count -> skipsBefore(steps.subList(0, count)))
           .thenApply(
               result -> {
                 var committed = steps.subList(0, result.steps());
-                offsetsAfter(committed).forEach(run.offsets::put);
+                result.offsets().forEach(run.offsets::put);
                 run.skips.stored(result.skips());
                 var envelopes = envelopesOf(committed).toList();
                 run.committed(envelopes);

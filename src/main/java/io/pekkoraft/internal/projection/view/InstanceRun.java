@@ -30,7 +30,7 @@ public record InstanceRun(
     }
   }
 
-  /** Fails if the run must end. */
+  /** Fails if the run must end. The caller handles the outcomes that concern a transaction. */
   public CompletionStage<Outcome> commit(
       List<StoredOffset> offsets, List<Skip> skips, Optional<Transaction> transaction) {
     return stored
@@ -45,13 +45,6 @@ public record InstanceRun(
                     "Another instance has moved the offset, so this one continues from there. If"
                         + " that repeats, check that each ProjectionId runs only once in the"
                         + " cluster.");
-              } else if (outcome == Outcome.NEWER_ROW) {
-                throw new IllegalStateException(
-                    "A release with a higher version of the view has written a row that this"
-                        + " instance needs. The instance continues when its node has that release."
-                        + " If you have rolled back, run `pekko-raft ctl roll-back "
-                        + stored.name()
-                        + "`.");
               } else if (outcome == Outcome.TOO_LARGE && transaction.isEmpty()) {
                 throw new IllegalArgumentException(
                     "The offset is too large for pekko-raft.proposals.max-command-size.");

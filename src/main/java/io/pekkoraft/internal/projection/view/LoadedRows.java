@@ -43,6 +43,7 @@ final class LoadedRows {
   private static final int MAX_KEYS = 2048;
   private static final int MAX_SCANS = 512;
 
+  private final RowSource source;
   private final InstanceRun run;
   private final Map<String, Row> rows = new HashMap<>();
   private final Map<Map.Entry<RowRange, Detail>, Range> ranges = new HashMap<>();
@@ -106,8 +107,9 @@ final class LoadedRows {
     }
   }
 
-  LoadedRows(InstanceRun run) {
-    this.run = run;
+  LoadedRows(RowSource source) {
+    this.source = source;
+    this.run = source.run;
   }
 
   long bytes() {
@@ -157,7 +159,7 @@ final class LoadedRows {
     if (keys.isEmpty()) {
       return CompletableFuture.completedStage(() -> {});
     }
-    return run.stored()
+    return source
         .read(new ReadRows(run.stored().name(), run.generation(), keys))
         .thenApply(
             page -> () -> page.rows().forEach(it -> rows.putIfAbsent(it.key(), counted(it))));
@@ -174,7 +176,7 @@ final class LoadedRows {
                 it ->
                     new Scan(it.rest.orElseThrow(), it.detail, wanted.get(it) - it.matches.size()))
             .toList();
-    return run.stored()
+    return source
         .read(new ScanRows(run.stored().name(), run.generation(), scans))
         .handle(
             (pages, failure) -> {

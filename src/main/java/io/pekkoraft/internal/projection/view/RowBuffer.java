@@ -37,6 +37,7 @@ final class RowBuffer {
   final int maxBytes;
 
   final ViewCodec codec;
+  final RowSource source;
   final LoadedRows loaded;
   final RowChanges changes = new RowChanges();
 
@@ -67,13 +68,14 @@ final class RowBuffer {
    */
   record Load(Misses needed, Misses expected) {}
 
-  RowBuffer(ViewCodec codec, InstanceRun run, List<? extends Step> steps, int maxDiscardedCalls) {
+  RowBuffer(ViewCodec codec, RowSource source, List<? extends Step> steps, int maxDiscardedCalls) {
     this.maxDiscardedCalls = maxDiscardedCalls;
     this.codec = codec;
-    this.loaded = new LoadedRows(run);
+    this.source = source;
+    this.loaded = new LoadedRows(source);
     this.steps = steps;
     this.trials = new int[steps.size()];
-    this.maxBytes = run.registration().maxBytes();
+    this.maxBytes = source.run.registration().maxBytes();
   }
 
   /** Runs the next steps. Returns what to load before it can go on; empty when it is to commit. */

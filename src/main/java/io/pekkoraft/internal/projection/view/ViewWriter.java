@@ -71,12 +71,25 @@ public final class ViewWriter {
   private boolean hasWaitedForIndex;
 
   /**
+   * An offset that the latest transaction has stored. The local replica may serve the reads of the
+   * next transaction if it has this offset. Empty while reads go to the leader: until the first
+   * commit of the run, and until a transaction has committed at its first attempt.
+   */
+  private Optional<StoredOffset> lastCommit = Optional.empty();
+
+  /**
    * @param steps how many are committed; 0 after a failure, and while a handler needs an index that
    *     is being filled
-   * @param skips that are stored with them
+   * @param offsets that are stored with these steps
+   * @param skips that are stored with these steps
    * @param failure of the handler in the first step, or the reason why its changes can't be stored
    */
-  public record Result(int steps, List<Skip> skips, Optional<Throwable> failure) {}
+  public record Result(
+      int steps, List<StoredOffset> offsets, List<Skip> skips, Optional<Throwable> failure) {
+    static Result withoutCommit(Optional<Throwable> failure) {
+      return new Result(0, List.of(), List.of(), failure);
+    }
+  }
 
   /**
    * @param onIndexFailure gets the first failure of each index that is being filled
@@ -148,7 +161,7 @@ public final class ViewWriter {
 
   /**
    * Commits the first steps, as many as fit one transaction. The stage fails only if the store
-   * does.
+   * does. Otherwise it completes on the dispatcher of the projections.
    *
    * @param offsetsAfter gives the offsets to store with a number of steps
    * @param skipsBefore gives the skips that those offsets pass
@@ -170,7 +183,7 @@ public final class ViewWriter {
       hasWaitedForIndex = true;
       LOG.info("The handler of instance {} waits: {}", run.key(), refusal.getMessage());
     }
-    return paused(INDEX_PAUSE, new Result(0, List.of(), Optional.empty()));
+    return paused(INDEX_PAUSE, Result.withoutCommit(Optional.empty()));
   }
 
   private <T> CompletionStage<T> paused(Duration pause, T result) {
@@ -179,13 +192,21 @@ public final class ViewWriter {
     return elapsed;
   }
 
-  /** Repeats a transaction until it meets no conflict. */
+  /**
+   * Repeats a transaction until it meets no conflict.
+   *
+   * <p>Only the first attempt may read from the local replica, and its only accepted result is a
+   * commit. Any other result may come from outdated or damaged rows, so the transaction is repeated
+   * with linearizable reads. Validation alone would not be enough: it compares revisions and not
+   * values, and a transaction may be rejected for its size before it is validated.
+   */
   private final class Attempts {
     final List<? extends Step> steps;
     final IntFunction<List<StoredOffset>> offsetsAfter;
     final IntFunction<List<Skip>> skipsBefore;
     final long waitingSince = clock.read().millis();
     int conflicts;
+    int attempts;
 
     Attempts(
         List<? extends Step> steps,
@@ -197,9 +218,12 @@ public final class ViewWriter {
     }
 
     CompletionStage<Result> next() {
+      var source = new RowSource(run, lastCommit);
+      lastCommit = Optional.empty();
+      attempts++;
       var buffer =
           new RowBuffer(
-              codec, run, steps.subList(0, Math.min(window, steps.size())), maxDiscardedCalls);
+              codec, source, steps.subList(0, Math.min(window, steps.size())), maxDiscardedCalls);
       return CompletableFuture.completedStage(buffer).thenComposeAsync(this::runHandlers, handlers);
     }
 
@@ -225,30 +249,40 @@ public final class ViewWriter {
               handlers);
     }
 
-    /** After a failure, it only checks the reads: outdated rows may have caused it. */
+    /** After a failure, it only checks the reads: another instance may have changed the rows. */
     CompletionStage<Result> commit(RowBuffer buffer) {
+      if (buffer.failure().isPresent() && buffer.source.hasReadLocally()) {
+        return next();
+      }
       var transaction = buffer.toTransaction(run.key(), reservation());
       var skips = skipsBefore.apply(buffer.done());
-      return run.commit(offsetsAfter.apply(buffer.done()), skips, Optional.of(transaction))
-          .thenComposeAsync(outcome -> after(outcome, buffer, skips), handlers);
+      var offsets = offsetsAfter.apply(buffer.done());
+      var ifCommitted = new Result(buffer.done(), offsets, skips, buffer.failure());
+      return run.commit(offsets, skips, Optional.of(transaction))
+          .thenComposeAsync(outcome -> after(outcome, buffer, ifCommitted), handlers);
     }
 
-    CompletionStage<Result> after(Outcome outcome, RowBuffer buffer, List<Skip> skips) {
+    CompletionStage<Result> after(Outcome outcome, RowBuffer buffer, Result ifCommitted) {
       if (outcome == Outcome.CONFLICT) {
         conflicts++;
         return next();
       } else if (outcome == Outcome.BLOCKED) {
         return paused(BLOCKED_PAUSE, buffer).thenCompose(this::commit);
-
       } else if (outcome == Outcome.TOO_LARGE) {
         window = Math.max(1, buffer.done() / 2);
-        return buffer.done() > 1
+        return buffer.done() > 1 || buffer.source.hasReadLocally()
             ? next()
             : CompletableFuture.completedStage(
-                new Result(0, List.of(), Optional.of(buffer.tooLarge())));
+                Result.withoutCommit(Optional.of(buffer.tooLarge())));
+      } else if (outcome == Outcome.NEWER_ROW) {
+        return buffer.source.hasReadLocally()
+            ? next()
+            : CompletableFuture.failedStage(rowOfNewerRelease());
       }
       window = buffer.isFull() ? buffer.done() : Math.min(MAX_STEPS, window + window / 8 + 1);
-      return CompletableFuture.completedStage(new Result(buffer.done(), skips, buffer.failure()));
+      // Instances that compete for a row would conflict more often if they read from followers.
+      lastCommit = attempts == 1 ? ifCommitted.offsets().stream().findFirst() : Optional.empty();
+      return CompletableFuture.completedStage(ifCommitted);
     }
 
     /** A slow handler needs a longer one, and has also waited longer. */
@@ -266,6 +300,15 @@ public final class ViewWriter {
   /** Learns from a newer stored state which indexes are in use. */
   public void observe(ViewState view) {
     codec.indexFailures.update(codec.indexIds, view.indexes().usable());
+  }
+
+  private IllegalStateException rowOfNewerRelease() {
+    return new IllegalStateException(
+        "A release with a higher version of the view has written a row that this instance needs."
+            + " The instance continues when its node has that release. If you have rolled back,"
+            + " run `pekko-raft ctl roll-back "
+            + run.stored().name()
+            + "`.");
   }
 
   /**

@@ -9,11 +9,14 @@ import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.SweepRequests.Swept;
+import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /** The event store as any node uses it. Thread-safe. */
@@ -31,6 +34,20 @@ public interface EventClient {
    *     SequenceConflict} or another {@code RaftException}, it has not. Callbacks must not block
    */
   <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout);
+
+  /**
+   * Runs {@code reader} on this node's own replica of a request's group, and sends no message. The
+   * replica has only committed changes, but may be any number of them behind the leader.
+   *
+   * @param request selects the group, and the threads that read
+   * @param reader returns empty if the replica's data is not recent enough
+   * @return empty also if the node runs no such replica, or if the read fails or stalls. The stage
+   *     itself never fails. Callbacks must not block
+   */
+  default <R> CompletionStage<Optional<R>> readLocalReplica(
+      EventRequest<R> request, Function<ReadHandle, Optional<R>> reader) {
+    return CompletableFuture.completedStage(Optional.empty());
+  }
 
   /**
    * Asks each group, and returns the replies in the order of the groups.

@@ -12,16 +12,20 @@ import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.Holds;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.writer.EventWriters;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +41,7 @@ public final class EventRouter implements EventClient {
   private final PeerSettings raft;
   private final EventWriters writers;
   private final ProjectionProtocol projections;
+  private final LocalReplicaReads localReads;
 
   /** By the numbers of the groups. */
   private final List<ActorRef<WriterClient.Message>> clients;
@@ -48,11 +53,15 @@ public final class EventRouter implements EventClient {
   private volatile boolean isPlaced;
   private volatile @Nullable Throwable refusal;
 
+  /**
+   * @param replicas empty on a node without a data directory
+   */
   public EventRouter(
       ActorSystem<?> system,
       Placement placement,
       PeerSettings raft,
       EventWriters writers,
+      Optional<NodeStore> replicas,
       ProjectionProtocol projections) {
     this.system = system;
     this.ask = Ask.in(system);
@@ -60,6 +69,7 @@ public final class EventRouter implements EventClient {
     this.raft = raft;
     this.writers = writers;
     this.projections = projections;
+    this.localReads = new LocalReplicaReads(ask, replicas);
     this.clients = placement.layout().numbers().stream().map(this::spawnClient).toList();
     placement.placed().thenRun(() -> isPlaced = true);
     placement.clusterVerified().thenRun(this::releaseHeld);
@@ -129,6 +139,13 @@ public final class EventRouter implements EventClient {
       route(call);
     }
     return result;
+  }
+
+  @Override
+  public <R> CompletionStage<Optional<R>> readLocalReplica(
+      EventRequest<R> request, Function<ReadHandle, Optional<R>> reader) {
+    var group = Placement.groupName(layout().numberOfSlice(request.slice()));
+    return localReads.read(group, request.workload(), reader);
   }
 
   @Override

@@ -166,6 +166,13 @@ public final class NodeStore implements Extension, AutoCloseable {
     return replicas.computeIfAbsent(group + "/" + peer, name -> new Replica(group, peer, shared));
   }
 
+  /** The replica of a group whose peer runs on this node and has not failed. Does not block. */
+  public Optional<Replica> runningReplicaOf(String group) {
+    return replicas.values().stream()
+        .filter(replica -> replica.group().equals(group) && replica.isRunning())
+        .findFirst();
+  }
+
   /** The replicas that have a directory or a peer, by name. Blocks. */
   public List<Replica> replicas() {
     var onDisk =

@@ -244,6 +244,11 @@ public final class Replica implements ReplicaStore {
     return binding.isPresent();
   }
 
+  /** Whether its peer runs in a group, and has not failed. Does not block. */
+  boolean isRunning() {
+    return binding.filter(ReplicaBinding::isRunning).isPresent();
+  }
+
   private ReplicaBinding binding() {
     return binding.orElseThrow(this::absent);
   }
@@ -356,13 +361,23 @@ public final class Replica implements ReplicaStore {
   @Override
   public <T> CompletionStage<T> read(
       Workload workload, long minBatch, Function<ReadHandle, T> reader) {
+    return onReaderThread(
+        workload, () -> binding().read(minBatch, waiters.lastStored() < minBatch, reader));
+  }
+
+  /** Like {@link #read}, on a read handle with all batches that the peer has applied so far. */
+  public <T> CompletionStage<T> readApplied(Workload workload, Function<ReadHandle, T> reader) {
+    return onReaderThread(workload, () -> binding().read(0, /* withQueued= */ true, reader));
+  }
+
+  private <T> CompletionStage<T> onReaderThread(Workload workload, Supplier<T> read) {
     var result = new CompletableFuture<T>();
     readers(workload)
         .execute(
             () -> {
               T value;
               try {
-                value = binding().read(minBatch, waiters.lastStored() < minBatch, reader);
+                value = read.get();
               } catch (RuntimeException | Error e) {
                 result.completeExceptionally(e);
                 return;

@@ -213,10 +213,14 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
     return stored;
   }
 
+  boolean isRunning() {
+    return !stopped && !hasFailed() && !group.equals(GroupId.NONE);
+  }
+
   Optional<BatchPosition> position() {
-    return stopped || hasFailed() || group.equals(GroupId.NONE)
-        ? Optional.empty()
-        : Optional.of(BatchPosition.of(group.value(), stored().fence()));
+    return isRunning()
+        ? Optional.of(BatchPosition.of(group.value(), stored().fence()))
+        : Optional.empty();
   }
 
   // Snapshots and copies.

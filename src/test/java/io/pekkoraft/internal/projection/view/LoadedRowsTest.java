@@ -53,7 +53,9 @@ class LoadedRowsTest {
     var rows = IntStream.range(0, ROWS).mapToObj(row -> TestRows.put("" + row, ""));
     group.execute(TestRows.commit(NAME, rows.toArray(RowChange[]::new)));
     var stored = new StoredProjection(NAME, client, Duration.ZERO);
-    var loaded = new LoadedRows(new InstanceRun(stored, "k", 0, registration));
+    var loaded =
+        new LoadedRows(
+            new RowSource(new InstanceRun(stored, "k", 0, registration), Optional.empty()));
 
     var matches = 0L;
     for (var query = 0; loaded.bytes() <= LoadedRows.MAX_BYTES; query++) {

@@ -1,0 +1,94 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the reads of handlers from their node's own replica. */
+final class LocalReadMutants {
+  private static final String SERIAL = "own: the instances of a view take effect in a serial order";
+  private static final String FAILURES = "own: only linearizable reads can make a handler fail";
+  private static final String PROGRESS = "own: each instance of a projection makes progress";
+  private static final String RULE = "internal/projection/rules/LocalReadRule.java";
+  private static final String COMMITS = "internal/projection/rules/Commits.java";
+  private static final String WRITER = "internal/projection/view/ViewWriter.java";
+  private static final String READS = "internal/store/client/LocalReplicaReads.java";
+
+  private LocalReadMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "local read: the replica may lack the last commit of the run",
+            SERIAL,
+            Story.LOCAL_READS,
+            edit(RULE, "stored.revision() >= lastCommit.revision()", "true")),
+        mutant(
+            "local read: the replica may lack the start of the run",
+            SERIAL,
+            Story.LOCAL_READS,
+            edit(RULE, "stored.run() == lastCommit.run()", "true")),
+        mutant(
+            "local read: the replica may have half of a large change",
+            SERIAL,
+            Story.LOCAL_READS,
+            edit(RULE, "!LargeChangeRules.mustWait(read, generation)", "true")),
+        mutant(
+            "local read: a transaction that changes no row is not validated",
+            SERIAL,
+            Story.LOCAL_READS,
+            edit(
+                COMMITS,
+                "var isCurrent = validate(transaction, before);",
+                "var isCurrent = validate(transaction, before) ||"
+                    + " transaction.changes().isEmpty();")),
+        mutant(
+            "local read: the rows of another writer are not validated",
+            SERIAL,
+            Story.LOCAL_READS,
+            edit(COMMITS, "run == view.lastWriter()", "view.lastWriter() != 0")),
+        mutant(
+            "local read: the failure of a handler is not repeated",
+            FAILURES,
+            Story.LOCAL_READS,
+            edit(
+                WRITER, "buffer.failure().isPresent() && buffer.source.hasReadLocally()", "false")),
+        mutant(
+            "local read: a change that is too large is not repeated",
+            FAILURES,
+            Story.LOCAL_READS,
+            edit(
+                WRITER,
+                "buffer.done() > 1 || buffer.source.hasReadLocally()",
+                "buffer.done() > 1")),
+        mutant(
+            "local read: a change of a newer release's row is not repeated",
+            FAILURES,
+            Story.LOCAL_READS,
+            edit(WRITER, "return buffer.source.hasReadLocally() ?", "return false ?")),
+        mutant(
+            "local read: a transaction is repeated with the same outdated rows",
+            PROGRESS,
+            Story.LOCAL_READS,
+            edit(WRITER, "lastCommit = Optional.empty(); attempts++;", "attempts++;")),
+        mutant(
+            "local read: an instance waits for a stalled disk",
+            PROGRESS,
+            Story.WITHOUT_USABLE_REPLICA,
+            edit(READS, "Duration.ofMillis(500)", "Duration.ofHours(1)")),
+        mutant(
+            "local read: each transaction tries a stalled disk again",
+            PROGRESS,
+            Story.WITHOUT_USABLE_REPLICA,
+            edit(READS, "stalledReads.get() > 0", "false")),
+        mutant(
+            "local read: a read that fails ends the run",
+            PROGRESS,
+            Story.WITHOUT_USABLE_REPLICA,
+            edit(
+                READS,
+                "result.complete(failure == null ? value : Optional.empty());",
+                "Ask.completing(result).accept(value, failure);")));
+  }
+}
