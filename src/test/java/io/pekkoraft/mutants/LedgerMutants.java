@@ -53,7 +53,10 @@ final class LedgerMutants {
             "ledger: each removed event counts as missed",
             HONEST,
             Story.LEDGERS,
-            edit(GAPS, "Math.max(it, state.gap().acceptedTo())", "0")),
+            edit(
+                GAPS,
+                "SourceStarts.neededAfter(state, position.feed(), it)",
+                "new NeededEvents(position.feed(), 0)")),
         mutant(
             "ledger: an ordinary query gets the events that are held back",
             "own: an entity and an ordinary query never see a deleted event",

@@ -118,8 +118,8 @@ final class RegressionMutants {
             Story.READERS,
             edit(
                 "internal/store/reader/Cursor.java",
-                "this.mayReadStale = !reader.isForProjection();",
-                "")),
+                "this.mayReadStale = !reader.isForProjection() ||",
+                "this.mayReadStale =")),
         mutant(
             "a wait succeeds although its event was swept before the view read it",
             "own: a read that has waited sees its write",

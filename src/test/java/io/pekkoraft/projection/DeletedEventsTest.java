@@ -14,6 +14,7 @@ import io.pekkoraft.admin.ProjectionStatus.HeldBack;
 import io.pekkoraft.admin.ProjectionStatus.Rebuild;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.view.StoredProjection;
@@ -53,14 +54,18 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Views whose events are deleted. Each test has a view and a tag that are named after it, and an
  * entity in another group than that view.
  */
 @Slow
+@TestMethodOrder(OrderAnnotation.class)
 class DeletedEventsTest {
   private static final int GROUPS = 2;
 
@@ -216,6 +221,7 @@ class DeletedEventsTest {
   }
 
   @Test
+  @Order(1) // The views that miss events in other tests would hold the erasure up.
   @DisplayName("an erasure waits until the view has deleted its row for the entity's last event")
   void erasure() throws Exception {
     pausedView();
@@ -233,6 +239,24 @@ class DeletedEventsTest {
     await(entities.erase(entity, Duration.ofMinutes(1)));
 
     assertThat(row()).isEmpty();
+    assertThat(status().gap()).isEqualTo(Gap.NONE);
+  }
+
+  @Test
+  @DisplayName("a view that starts after an erasure is complete, and needs no force for a rebuild")
+  void erasedBefore() throws Exception {
+    write("a", "b");
+    await(RaftStore.get(system).storedEntities().delete(entity));
+    ask(new Sweep(entity, Optional.of(Holds.EXPIRED)));
+    highest++;
+    write("c");
+
+    startView(source -> source);
+
+    awaitRow("c");
+    assertThat(status().gap()).isEqualTo(Gap.NONE);
+    await(projections.rebuild(name, false));
+    awaitRebuiltRow("c");
     assertThat(status().gap()).isEqualTo(Gap.NONE);
   }
 
@@ -286,11 +310,25 @@ class DeletedEventsTest {
     startView(source -> source);
 
     awaitStatus(this::isRefused);
-    assertThat(row()).isEmpty();
+    var reader = ViewReader.of(system, view());
+    var all = view().byKey();
+    for (var read :
+        List.of(
+            reader.get(entity),
+            reader.getAll(List.of(entity)),
+            reader.page(all, 1),
+            reader.count(all),
+            reader.stream(all).runWith(Sink.ignore(), system),
+            ProjectionReaders.of(system).row(name, "", List.of(entity)),
+            ProjectionReaders.of(system).rows(name, "", List.of(), "", Optional.empty(), 1))) {
+      assertThatThrownBy(() -> await(read))
+          .hasCauseInstanceOf(IllegalStateException.class)
+          .hasMessageContainingAll("was rejected", "--force");
+    }
     var stored = StoredProjection.of(PluginStore.get(system), name);
     assertThat(Positions.of(await(stored.state(Optional.empty())))).isEmpty();
     await(projections.rebuild(name, true));
-    awaitRow("b");
+    awaitRebuiltRow("b");
     assertThat(status().gap()).isEqualTo(Gap.ACCEPTED);
   }
 

@@ -1,6 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.schema.Keys;
 import io.pekkoraft.testkit.Ledger.Ref;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,9 @@ final class LedgerHistory {
 
     boolean isRemoved;
 
+    /** The first offset of the write that has deleted its whole entity; 0 if none has. */
+    long entityDeletedAt;
+
     Event(Ref ref, long offset) {
       this.ref = ref;
       this.offset = offset;
@@ -59,7 +64,17 @@ final class LedgerHistory {
 
   // The committed keys. An event has one in the index by entity type, which ends with its offset.
 
-  void put(byte[] key, byte[] value) {
+  /**
+   * @param offset the first one of the write
+   */
+  void put(byte[] key, byte[] value, long offset) {
+    if (key[0] == 'h') {
+      var head = new RecordInput(value);
+      var erasedAt = LongStream.generate(head::number).limit(4).toArray()[3];
+      upTo(new Ref(Keys.idOf(key), erasedAt))
+          .filter(it -> it.entityDeletedAt == 0)
+          .forEach(it -> it.entityDeletedAt = offset);
+    }
     if (key[0] == 'E') {
       var entry = new RecordInput(value);
       var event = new Event(new Ref(entry.text(), entry.number()), offsetIn(key));

@@ -38,6 +38,7 @@ import java.util.function.Predicate;
  *       the list of skipped ones, or was removed before.
  *   <li>A deleted event is removed only when each generation has it, unless its wait has a reason
  *       to end.
+ *   <li>A generation gets no event of an entity that was deleted before its start.
  *   <li>Readers get a new generation only when it has all that the old one had.
  *   <li>The first release never drops what the second has written.
  *   <li>In the one order, a commit follows its events, and a removal follows the commits that it
@@ -75,7 +76,10 @@ final class LedgerOracle {
     /** The events that were removed before it had handled them. A stream may still have them. */
     final Set<Event> endangered = new LinkedHashSet<>();
 
-    /** Whether such an event was removed after it had begun. */
+    /** The events of the entities that were deleted before its start. */
+    final Set<Event> ignored = new HashSet<>();
+
+    /** Whether an endangered event was removed after it had begun. */
     boolean mayHaveMissed;
 
     /** Whether a row has passed such an event. */
@@ -84,6 +88,14 @@ final class LedgerOracle {
     Generation(long number) {
       this.number = number;
       history.all().filter(it -> it.isRemoved).forEach(endangered::add);
+    }
+
+    /** The start of its source has been fixed, so all deletions up to it are committed. */
+    private void startAt(long start) {
+      history
+          .all()
+          .filter(it -> 0 < it.entityDeletedAt && it.entityDeletedAt <= start)
+          .forEach(ignored::add);
     }
 
     private void put(String key, Ledger row, long offset) {
@@ -110,6 +122,7 @@ final class LedgerOracle {
     }
 
     private void handle(Event event, long offset) {
+      require(!ignored.contains(event), "has got %s, whose entity it must ignore", event);
       require(handled.put(event, offset) == null, "has handled %s twice", event);
       require(offset > event.offset, "has a commit that precedes its %s in the order", event);
     }
@@ -133,6 +146,7 @@ final class LedgerOracle {
     private boolean hasPassed(Event event) {
       var numbers = rows.getOrDefault(event.ref.id(), Ledger.EMPTY).numbers();
       return !handled.containsKey(event)
+          && !ignored.contains(event)
           && !numbers.isEmpty()
           && numbers.get(numbers.size() - 1) > event.ref.number();
     }
@@ -145,6 +159,8 @@ final class LedgerOracle {
             mayStopWaiting || handled.get(event) < offset,
             "has got %s later in the order than it was removed, so a restore may lack both",
             event);
+      } else if (ignored.contains(event)) {
+        endangered.add(event); // If retention has deleted it first, it leaves an ordinary gap.
       } else {
         require(mayStopWaiting, "still needs %s, which is removed", event);
         endangered.add(event);
@@ -158,12 +174,12 @@ final class LedgerOracle {
 
     /** Whether it can still get the event, and has not yet. */
     boolean awaits(Event event) {
-      return !handled.containsKey(event) && !endangered.contains(event);
+      return !handled.containsKey(event) && !endangered.contains(event) && !ignored.contains(event);
     }
 
     /** Whether an event is gone that it does not have. */
     boolean lacksRemoved() {
-      return !handled.keySet().containsAll(endangered);
+      return endangered.stream().anyMatch(it -> !handled.containsKey(it) && !ignored.contains(it));
     }
 
     private void require(boolean holds, String problem, Object... arguments) {
@@ -199,7 +215,7 @@ final class LedgerOracle {
     var removed = new ArrayList<Event>();
     write.forEach(
         (key, value) -> {
-          history.put(key, value);
+          history.put(key, value, offset);
           if (isOfProjection(key)) {
             ofProjections.put(key, value);
           }
@@ -237,6 +253,7 @@ final class LedgerOracle {
             .toList();
     for (var state : states) {
       var generation = generations.get(state.header().generation());
+      state.gap().starts().forEach(start -> generation.startAt(start.offset()));
       for (var skip : store.execute(new ReadSkips(Ledger.NAME, generation.number))) {
         generation.skip(history.at(skip.number().orElseThrow()), offset);
       }

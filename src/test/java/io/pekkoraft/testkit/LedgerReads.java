@@ -120,7 +120,7 @@ final class LedgerReads {
                 event ->
                     assertThat(generations)
                         .withFailMessage("A wait has ended without %s.", event)
-                        .anyMatch(it -> it.hasApplied(event)));
+                        .anyMatch(it -> it.hasApplied(event) || it.ignored.contains(event)));
             readRows(rows -> requireAll("A read that has waited", events, rows, served));
           }
         });
@@ -166,7 +166,11 @@ final class LedgerReads {
     for (var event : events) {
       if (!rows.getOrDefault(event.ref.id(), Ledger.EMPTY).numbers().contains(event.ref.number())
           && generations.stream()
-              .noneMatch(it -> it.skipped.contains(event) || it.endangered.contains(event))) {
+              .noneMatch(
+                  it ->
+                      it.skipped.contains(event)
+                          || it.endangered.contains(event)
+                          || it.ignored.contains(event))) {
         throw new AssertionError(read + " lacks " + event + ".");
       }
     }

@@ -63,6 +63,13 @@ class LedgerSimulationTest {
 
   @Test
   @FullTier
+  @DisplayName("a rebuild has nothing of the entities that were deleted before it, and is complete")
+  void rebuildAfterDeletedEntities() {
+    LedgerStories.rebuildAfterDeletedEntities(2);
+  }
+
+  @Test
+  @FullTier
   @DisplayName("a view lacks exactly the events on its list of skipped ones")
   void badEvents() {
     LedgerStories.badEvents(1);

@@ -148,6 +148,33 @@ public final class LedgerStories {
         });
   }
 
+  /**
+   * The view is rebuilt after entities were deleted. Some of their events are gone, and the others
+   * wait for the paused publisher.
+   */
+  public static void rebuildAfterDeletedEntities(long seed) {
+    run(
+        seed,
+        load -> {
+          for (var i = 0; i < 12; i++) {
+            load.write();
+            load.hosts.runFor(Duration.ofMillis(100));
+          }
+          load.deployment.pause(PublisherOracle.NAME);
+          for (var i = 0; i < 6; i++) {
+            load.deleteEntity();
+            load.hosts.runFor(Duration.ofMillis(300));
+          }
+          load.deployment.rebuild();
+          load.hosts.await("the rebuild has ended", () -> !load.oracle.isRebuilding());
+          var status = load.reads.status();
+          load.hosts.await("the status has arrived", status::isDone);
+          assertThat(load.oracle.served().ignored).isNotEmpty();
+          assertThat(status.join().isIncomplete()).as("%s", status.join()).isFalse();
+          load.deployment.resume(PublisherOracle.NAME);
+        });
+  }
+
   /** The recovery strategy skips some events, and then an operator does. */
   public static void badEvents(long seed) {
     run(

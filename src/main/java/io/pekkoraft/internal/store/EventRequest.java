@@ -5,6 +5,7 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.FindSharedRemoval;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import java.util.List;
 import java.util.Optional;
@@ -179,7 +180,14 @@ public sealed interface EventRequest<R> {
 
   /** A read of the stored data of a group, which waits for no other request. */
   sealed interface GroupRead<R> extends EventRequest<R>
-      permits ListIds, ListNamespaces, FindTime, Fetch, FindBacklog, LocateEvent, FindDeletions {
+      permits ListIds,
+          ListNamespaces,
+          FindTime,
+          Fetch,
+          FindBacklog,
+          LocateEvent,
+          FindDeletions,
+          FindSharedRemoval {
     /** Calls the method of {@code handler} for its kind. */
     R answerBy(RequestHandler.OfGroupRead handler);
 
@@ -384,16 +392,25 @@ public sealed interface EventRequest<R> {
    *     states
    * @param keepsState whether a durable state under the same id stays
    * @param repairedAt unless it is {@link #UNFENCED}, a deletion of everything counts as a repair
+   * @param isRemoval whether projections that start later ignore the entity. It is true for {@code
+   *     delete-entity} and {@code erase}. A cleanup leaves a gap instead
    */
   record DeleteEntity(
       String persistenceId,
       long expectedSequenceNr,
       Optional<String> expectedVersion,
       boolean keepsState,
-      long repairedAt)
+      long repairedAt,
+      boolean isRemoval)
       implements Fenced<Long> {
     public DeleteEntity(String persistenceId, long expectedSequenceNr) {
-      this(persistenceId, expectedSequenceNr, Optional.empty(), false, UNFENCED);
+      this(
+          persistenceId,
+          expectedSequenceNr,
+          Optional.empty(),
+          false,
+          UNFENCED,
+          /* isRemoval= */ true);
     }
 
     @Override
@@ -676,6 +693,8 @@ public sealed interface EventRequest<R> {
    * @param maxBytes of the page. Its first entry may always have {@link FeedPage#MAX_BYTES}
    * @param isForProjection whether the page has the deleted events that are held back, and tells of
    *     a {@linkplain FeedPage#hasGap gap}
+   * @param removedTo the page of a projection lacks the entities that were removed up to this
+   *     offset, and has no gap because of them
    */
   record Fetch(
       int slice,
@@ -685,19 +704,25 @@ public sealed interface EventRequest<R> {
       long after,
       long to,
       int maxBytes,
-      boolean isForProjection)
+      boolean isForProjection,
+      long removedTo)
       implements GroupRead<FeedPage> {
     public Fetch(
         int slice, Feed feed, SequenceRange numbers, long seen, long after, long to, int maxBytes) {
-      this(slice, feed, numbers, seen, after, to, maxBytes, false);
+      this(slice, feed, numbers, seen, after, to, maxBytes, false, 0);
     }
 
     public Fetch forProjection() {
-      return new Fetch(slice, feed, numbers, seen, after, to, maxBytes, true);
+      return forProjection(/* ignoredRemovalsTo= */ 0);
+    }
+
+    public Fetch forProjection(long ignoredRemovalsTo) {
+      return new Fetch(slice, feed, numbers, seen, after, to, maxBytes, true, ignoredRemovalsTo);
     }
 
     public Fetch upTo(long offset) {
-      return new Fetch(slice, feed, numbers, seen, after, offset, maxBytes, isForProjection);
+      return new Fetch(
+          slice, feed, numbers, seen, after, offset, maxBytes, isForProjection, removedTo);
     }
 
     /** Reads to the end of the group. */
@@ -714,7 +739,8 @@ public sealed interface EventRequest<R> {
       return page.readTo() >= to
           ? Optional.empty()
           : Optional.of(
-              new Fetch(slice, feed, rest, seen, page.readTo(), to, bytes, isForProjection));
+              new Fetch(
+                  slice, feed, rest, seen, page.readTo(), to, bytes, isForProjection, removedTo));
     }
 
     @Override

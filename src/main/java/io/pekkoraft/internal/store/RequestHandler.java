@@ -29,10 +29,11 @@ import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.EventRequest.WriterRead;
 import io.pekkoraft.internal.store.FeedRequests.EventPlace;
-import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.FindSharedRemoval;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
+import io.pekkoraft.internal.store.FeedRequests.SweptEvent;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.store.SweepRequests.Held;
@@ -119,7 +120,9 @@ public interface RequestHandler<T> {
 
     EventPlace locateEvent(LocateEvent request);
 
-    List<FeedOffset> findDeletions(FindDeletions request);
+    List<SweptEvent> findDeletions(FindDeletions request);
+
+    boolean findSharedRemoval(FindSharedRemoval request);
   }
 
   /** Answers each kind of {@link WriterRead}. */

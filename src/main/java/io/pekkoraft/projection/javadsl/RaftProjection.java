@@ -183,7 +183,8 @@ public final class RaftProjection {
   /**
    * Lets the projection begin although events of its source were deleted. Without this, such an
    * instance fails at its start, because its result would silently lack them. The status shows the
-   * gap as accepted. Events that the projection misses later still raise the alert.
+   * gap as accepted. Events that the projection misses later still raise the alert. Entities that
+   * {@code delete-entity} or {@code erase} has removed before the projection starts are no gap.
    *
    * @return a source for the factories of this class
    */

@@ -27,7 +27,8 @@ import org.apache.pekko.stream.javadsl.Source;
  * projection has never run is empty, and the first read of it logs a warning. A read fails with a
  * {@link RaftException} if the view's group does not answer within {@code
  * pekko-raft.persistence.timeout}, and with an {@link IllegalStateException} if a row can't be
- * deserialized, or an index is still being filled.
+ * deserialized, if an index is still being filled, or if an instance of the projection was rejected
+ * because events of its source were deleted.
  *
  * <p>The methods that take keys concern the view's unnamed table, or the one that {@link #table}
  * has chosen. A query names its table itself. They throw an {@link IllegalArgumentException} for a

@@ -21,10 +21,11 @@ import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.RebuildRules;
 import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.projection.view.Gaps;
 import io.pekkoraft.internal.projection.view.OffsetMove;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
+import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
 import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -129,6 +130,9 @@ public final class ProjectionAdmin {
    * progress begins again.
    *
    * <p>A projection without a view loses its offsets at once, and its handler repeats its effects.
+   *
+   * <p>The new rows of a view have nothing of the entities that were {@linkplain
+   * StoredEntities#delete deleted} or erased before, and that needs no force.
    *
    * @param force whether to accept that the source may no longer have all events
    * @return completes when the rebuild has begun. Unless forced, it fails with an {@link
@@ -267,14 +271,24 @@ public final class ProjectionAdmin {
       throw rebuildRefused(state, "its source is not this store, and may have deleted events");
     }
     var gaps = new Gaps(reader.stored(state.name()), state.header().nextGeneration());
-    var starts = Positions.of(state).stream().map(it -> new FeedOffset(it.feed(), 0)).toList();
+    var removedTo =
+        SourceStarts.isFromScratch(
+                ProjectionState.Origin.REBUILT,
+                state.view().isPresent(),
+                /* hasInitialOffset= */ false)
+            ? SourceStarts.PENDING
+            : SourceStarts.BEGINNING;
+    var needed =
+        Positions.of(state).stream()
+            .map(it -> new NeededEvents(it.feed(), 0, 0, removedTo))
+            .toList();
     // An instance without sources may have been refused for a gap, or may just be starting.
     var hasUnknownSources =
         state.live().stream()
             .filter(generation -> !RebuildRules.hasForeignSource(generation))
             .flatMap(generation -> generation.instances().stream())
             .anyMatch(it -> it.sources().isEmpty());
-    return gaps.anySwept(starts)
+    return gaps.anySwept(needed)
         .thenCompose(
             hasGap -> {
               if (hasGap && !force) {

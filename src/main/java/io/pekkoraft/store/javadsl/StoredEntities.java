@@ -84,7 +84,8 @@ public final class StoredEntities {
    * actor keeps its state until its next write, which fails. The payloads leave the disks within
    * {@code pekko-raft.event-store.erase-within}; the id and its highest sequence number stay, and
    * so do the {@linkplain ProjectionAdmin#deleteRow(String, String) rows of views}. Projections
-   * still get the events that they have not processed, for at most half of that time.
+   * still get the events that they have not processed, for at most half of that time. A projection
+   * that starts later, and the rebuild of a view, ignore the entity.
    *
    * @return whether the entity existed. Fails with {@link Overloaded} if it keeps changing
    */
@@ -97,6 +98,9 @@ public final class StoredEntities {
    * until each projection has processed all its events, and then removes the deleted data from the
    * files of all nodes. So if the entity's last event makes the handlers delete its rows, these are
    * erased too. Earlier backups and the archive keep the data. The call may be repeated.
+   *
+   * <p>The call does not succeed while a view may still have the entity's rows, for example because
+   * it has skipped or missed one of its events. It then waits for a rebuild of that view.
    *
    * @param timeout for the wait and the erasure, which may take as long as rewriting the store
    * @return whether the entity existed. Fails with a {@link java.util.concurrent.TimeoutException}

@@ -419,18 +419,16 @@ class ProjectionCommandsTest {
 
   @Test
   @Order(Order.DEFAULT + 1)
-  @DisplayName("the rows of a deleted entity stay, and only a forced rebuild may lose them")
+  @DisplayName("the rows of an erased entity stay until a rebuild, which needs no force")
   void rebuildAfterDeletion() throws Exception {
     runView("history");
     // The stopped projections of the other tests may be behind.
     assertThat(ctl("erase", "Account|" + ANN, "--yes", "--force").exits(ExitCode.OK).err())
         .contains("Rows of views stay");
 
-    assertThat(ctl("rebuild", "history", "--yes").exits(ExitCode.FAILED).err())
-        .contains("events of its source were deleted", "--force");
     assertThat(await(ProjectionReaders.of(worker).row("history", "", List.of(ANN)))).isPresent();
 
-    ctl("rebuild", "history", "--yes", "--force").exits(ExitCode.OK);
+    ctl("rebuild", "history", "--yes").exits(ExitCode.OK);
     awaitRows("history", 1);
   }
 
@@ -442,7 +440,7 @@ class ProjectionCommandsTest {
     run(
         RaftProjection.exactlyOnce(
             ProjectionId.of("last", "all"),
-            RaftProjection.acceptingGap(deposits()), // An earlier test has deleted events.
+            deposits(),
             View.of("last", Long.class),
             (rows, envelope) -> rows.put("key", 1L)));
     awaitRows("last", 1);

@@ -180,7 +180,11 @@ public final class CleanupRun {
 
   private CompletionStage<Boolean> deleteEntity(Inventory entity, String id) {
     return store
-        .tryToDelete(entity, Optional.of(entity.version()), /* keepsState= */ false)
+        .tryToDelete(
+            entity,
+            Optional.of(entity.version()),
+            /* keepsState= */ false,
+            /* isRemoval= */ !cleanup.byPrefix())
         .thenCompose(
             isDone -> {
               var resets = isDone && has(RepairOption.RESET_NUMBERS);

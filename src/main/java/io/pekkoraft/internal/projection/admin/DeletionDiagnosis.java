@@ -66,7 +66,7 @@ record DeletionDiagnosis(
             hasMissed ->
                 hasMissed
                     ? CompletableFuture.completedStage(Gap.MISSED)
-                    : gaps.hasEventsAfter(givenUp, /* mayBeStale= */ true)
+                    : gaps.hasEventsAfter(state, givenUp, /* mayBeStale= */ true)
                         .thenApply(lacksEvents -> lacksEvents ? Gap.ACCEPTED : Gap.NONE))
         .exceptionally(silent -> Gap.UNKNOWN)
         .thenApply(

@@ -35,7 +35,8 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
     }
     requireUnused(status);
     var gaps = new Gaps(stored, state.header().generation());
-    var lacksEvents = force ? completedStage(false) : gaps.hasEventsAfter(ownPositions(), false);
+    var lacksEvents =
+        force ? completedStage(false) : gaps.hasEventsAfter(state, ownPositions(), false);
     return lacksEvents
         .thenCompose(
             lacks -> {

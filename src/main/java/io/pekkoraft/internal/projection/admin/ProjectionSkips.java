@@ -13,7 +13,6 @@ import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.Skip;
 import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.Feed.Position;
-import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.plugin.query.FeedLookup;
 import java.time.Duration;
@@ -55,19 +54,21 @@ public record ProjectionSkips(
     return stored.read(new ReadSkips(stored.name(), state.header().generation()));
   }
 
-  private static CompletionStage<Optional<Entry>> eventOf(Skip skip, FeedLookup source) {
+  /** If the skip has not recorded its event, the event can be looked up until it is deleted. */
+  private static CompletionStage<Optional<Skip.Event>> eventOf(Skip skip, FeedLookup source) {
     return skip.number()
-        .filter(offset -> offset > 0 && skip.reason() != Skip.Reason.MOVED)
-        .map(offset -> source.at(Offsets.ofWhole(offset)))
-        .orElse(completedStage(Optional.empty()));
+        .filter(
+            offset -> offset > 0 && skip.reason() != Skip.Reason.MOVED && skip.event().isEmpty())
+        .map(offset -> source.at(Offsets.ofWhole(offset)).thenApply(it -> it.map(Skip.Event::of)))
+        .orElse(completedStage(skip.event()));
   }
 
-  private static SkippedEvent shown(Skip skip, Optional<Entry> event) {
+  private static SkippedEvent shown(Skip skip, Optional<Skip.Event> event) {
     return new SkippedEvent(
         skip.instance(),
         skip.offset(),
-        event.map(Entry::persistenceId),
-        event.map(Entry::number),
+        event.map(Skip.Event::persistenceId),
+        event.map(Skip.Event::number),
         SkippedEvent.Reason.valueOf(skip.reason().name()),
         Optional.of(skip.cause()).filter(it -> !it.isEmpty()),
         Instant.ofEpochMilli(skip.at()));

@@ -8,7 +8,8 @@ import java.util.Optional;
  *
  * @param instance the key of the {@code ProjectionId}
  * @param offset of the event, as text; for {@link Reason#MOVED}, the new offset of the instance
- * @param persistenceId empty once the event is deleted, and if it is not from this store
+ * @param persistenceId empty if the event is not from this store, or if the event is deleted and
+ *     the skip has not recorded its entity
  * @param sequenceNr of the event, or the revision of a durable state; empty like the id
  * @param cause the class of the exception, whose message is only in the log; empty for {@link
  *     Reason#MOVED}

@@ -113,7 +113,9 @@ public final class StoredTable {
 
   CompletionStage<Optional<Row>> row(List<String> key) {
     var keyType = keyTypeIn(state);
-    return Stages.mapIfPresent(keyType, it -> read(ProjectionRequests.SERVED, storedKey(it, key)))
+    return Stages.mapIfPresent(
+            keyType,
+            it -> stored.rows(List.of(storedKey(it, key))).thenApply(page -> page.rows().get(0)))
         .thenApplyAsync(
             row -> row.filter(it -> it.value().isPresent()).map(it -> show(keyType.get(), it)),
             executor);

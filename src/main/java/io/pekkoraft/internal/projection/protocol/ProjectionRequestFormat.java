@@ -8,13 +8,16 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ListUnswept;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordRejection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
@@ -35,23 +38,26 @@ public final class ProjectionRequestFormat {
           .add("register-projection/3", Register.class)
           .add("claim-slices/1", ClaimSlices.class, DONE)
           .add("retire-instance/1", RetireInstance.class)
-          .add("commit-projection/2", Commit.class)
+          .add("commit-projection/3", Commit.class)
           .add("backfill-indexes/1", Backfill.class)
           .add("pause-projection/1", SetPaused.class)
           .add("rebuild-view/2", ChangeRebuild.class)
           .add("roll-back-view/1", RollBack.class, DONE)
           .add("clear-projection/1", Clear.class, DONE)
-          .add("read-projection/3", ReadProjection.class)
-          .add("watch-projection/3", WatchProjection.class)
-          .add("list-projections/3", ListProjections.class)
+          .add("read-projection/4", ReadProjection.class)
+          .add("watch-projection/4", WatchProjection.class)
+          .add("list-projections/4", ListProjections.class)
           .add("record-gap/1", RecordGap.class, DONE)
+          .add("fix-start/1", FixStart.class, DONE)
+          .add("record-rejection/1", RecordRejection.class, DONE)
+          .add("list-unswept/1", ListUnswept.class)
           .add("change-consent/1", ChangeConsent.class, DONE)
           .add(
               "read-rows/2",
               ReadRows.class,
               new Format<>(RowFormat::writePage, RowFormat::readPage))
           .add("order-skip/1", OrderSkip.class)
-          .add("read-skips/1", ReadSkips.class)
+          .add("read-skips/2", ReadSkips.class)
           .add(
               "scan-rows/2",
               ScanRows.class,
@@ -60,7 +66,7 @@ public final class ProjectionRequestFormat {
                   (out, pages) -> out.list(pages, RowFormat::writePage),
                   in -> in.list(RowFormat::readPage)))
           .add("sample-rows/2", SampleRows.class)
-          .add("import-projection/3", ImportProjection.class, DONE)
+          .add("import-projection/4", ImportProjection.class, DONE)
           .build();
 
   private ProjectionRequestFormat() {}

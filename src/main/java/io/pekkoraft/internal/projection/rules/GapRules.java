@@ -2,17 +2,34 @@ package io.pekkoraft.internal.projection.rules;
 
 import io.pekkoraft.internal.projection.state.Gap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
+import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.store.schema.Decision;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import org.apache.pekko.Done;
 
-/** Records that a generation has missed deleted events, and that an operator has accepted that. */
+/**
+ * Records that a generation has missed deleted events, that an operator has accepted that, and
+ * which removed entities it ignores.
+ */
 record GapRules(StoredGeneration generation) {
   Decision<Done> recordGap(RecordGap request) {
     return changeGap(
         request.generation(),
         (gap, now) -> request.isAccepted() ? gap.withAcceptedTo(now) : gap.missed());
+  }
+
+  Decision<Done> fixStart(FixStart request) {
+    var state = generation.state(Optional.empty());
+    var source = request.start().source();
+    if (!generation.is(request.inGeneration())
+        || SourceStarts.of(state, source) != SourceStarts.PENDING
+        || SourceStarts.firstOfOtherTags(state, source) != request.basedOn()) {
+      return change -> Done.done();
+    }
+    return changeGap(request.inGeneration(), (gap, now) -> gap.withStart(request.start()));
   }
 
   Decision<Done> changeConsent(ChangeConsent request) {

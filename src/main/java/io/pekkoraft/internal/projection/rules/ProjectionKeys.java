@@ -17,6 +17,7 @@ import java.util.Arrays;
  *
  * <pre>
  * w slice name generation v                the numbers of the view
+ *                         e                its rejected instances
  *                         f                the sources of the generation before it
  *                         g                its gap
  *                         n key            an instance
@@ -63,6 +64,10 @@ final class ProjectionKeys {
 
   byte[] view() {
     return key('v', Bytes.EMPTY, "");
+  }
+
+  byte[] rejections() {
+    return key('e', Bytes.EMPTY, "");
   }
 
   byte[] formerSources() {

@@ -43,12 +43,14 @@ record ProjectionReadRules(StoredGeneration generation) implements ProjectionReq
 
   @Override
   public RowPage readRows(ReadRows request) {
+    new RejectionRules(generation).requireNoneForReader(request.inGeneration());
     return new Rows(generation.keys(), generation.store())
         .read(request.keys(), sourceOf(RowKeys.tableOf(request.keys().get(0))));
   }
 
   @Override
   public List<RowPage> scanRows(ScanRows request) {
+    new RejectionRules(generation).requireNoneForReader(request.inGeneration());
     request.scans().forEach(it -> it.range().index().ifPresent(this::requireComplete));
     return new Rows(generation.keys(), generation.store()).scan(request.scans(), this::sourceOf);
   }

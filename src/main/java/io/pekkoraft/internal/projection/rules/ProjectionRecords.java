@@ -95,13 +95,17 @@ final class ProjectionRecords {
         .number(skip.reason().ordinal())
         .text(skip.cause())
         .number(skip.at())
+        .optional(skip.event(), (out, it) -> out.text(it.persistenceId()).number(it.number()))
         .toArray();
   }
 
   static Skip skip(byte[] value) {
     var in = new RecordInput(value);
-    return new Skip(
-        in.text(), in.text(), Skip.Reason.values()[in.integer()], in.text(), in.number());
+    var skip =
+        new Skip(in.text(), in.text(), Skip.Reason.values()[in.integer()], in.text(), in.number());
+    return in.hasMore()
+        ? skip.withEvent(in.optional(it -> new Skip.Event(it.text(), it.number())))
+        : skip;
   }
 
   static byte[] encode(Skips skips) {
@@ -134,14 +138,34 @@ final class ProjectionRecords {
     return new RecordInput(value).list(ProjectionRecords::feed);
   }
 
+  /** The rejections are stored apart. */
   static byte[] encode(Gap gap) {
-    var out = new RecordOutput().number(gap.acceptedTo()).flag(gap.isMissed());
-    return (gap.consentTo() == 0 ? out : out.number(gap.consentTo())).toArray();
+    return new RecordOutput()
+        .number(gap.acceptedTo())
+        .flag(gap.isMissed())
+        .number(gap.consentTo())
+        .list(gap.starts(), (out, it) -> write(out, new Share(it.source(), it.offset())))
+        .toArray();
   }
 
   static Gap gap(byte[] value) {
     var in = new RecordInput(value);
-    return new Gap(in.number(), in.flag(), in.hasMore() ? in.number() : 0);
+    return new Gap(
+        in.number(),
+        in.flag(),
+        in.hasMore() ? in.number() : 0,
+        in.hasMore() ? in.list(it -> new Gap.Start(feed(it), it.number())) : List.of(),
+        List.of());
+  }
+
+  static byte[] encodeRejections(List<Gap.Rejection> rejections) {
+    return new RecordOutput()
+        .list(rejections, (out, it) -> write(out.text(it.instance()), it.feed()))
+        .toArray();
+  }
+
+  static List<Gap.Rejection> rejections(byte[] value) {
+    return new RecordInput(value).list(it -> new Gap.Rejection(it.text(), feed(it)));
   }
 
   static byte[] encode(ViewState view) {

@@ -10,12 +10,15 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ListUnswept;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Read;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordRejection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
@@ -86,7 +89,9 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<D
 
   @Override
   public Decision<?> retireInstance(RetireInstance request) {
-    return generation.is(request.generation()) ? instances().retire(request) : result(false);
+    return generation.is(request.generation())
+        ? new RejectionRules(generation).retiring(request.key(), instances().retire(request))
+        : result(false);
   }
 
   @Override
@@ -126,6 +131,16 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<D
   }
 
   @Override
+  public Decision<?> fixStart(FixStart request) {
+    return new GapRules(generation).fixStart(request);
+  }
+
+  @Override
+  public Decision<?> recordRejection(RecordRejection request) {
+    return new RejectionRules(generation).record(request);
+  }
+
+  @Override
   public Decision<?> recordGap(RecordGap request) {
     return new GapRules(generation).recordGap(request);
   }
@@ -162,6 +177,8 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<D
         return ProjectionRules.decide(read, handle);
       } else if (request instanceof ListProjections) {
         return result(StoredGeneration.list(handle));
+      } else if (request instanceof ListUnswept) {
+        return result(StoredGeneration.listUnswept(handle));
       }
       throw new IllegalArgumentException("There is no rule for " + request + ".");
     }

@@ -36,6 +36,7 @@ record RegistrationRules(StoredGeneration generation) {
     var state = generation.state(Optional.empty());
     requireExactView(request, state);
     var instance = new InstanceRules(generation.keys(), state).register(request);
+    var rejections = new RejectionRules(generation).begin(request.key(), request.sources());
     var newest = newestWith(request.release());
     var view = withTablesOf(request, state);
     return change -> {
@@ -44,6 +45,7 @@ record RegistrationRules(StoredGeneration generation) {
         generation.putHeader(generation.servedHeader().withOrigin(Origin.CREATED), change);
       }
       instance.applyTo(change);
+      rejections.applyTo(change);
       if (request.indexes().isPresent()) {
         var next = withIndexes(view, request.indexes().get(), registration.run());
         change.put(generation.keys().view(), ProjectionRecords.encode(next.withNewest(newest)));

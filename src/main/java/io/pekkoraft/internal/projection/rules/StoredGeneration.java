@@ -5,6 +5,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.ViewState;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.Keys;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
@@ -46,15 +47,27 @@ final class StoredGeneration {
   }
 
   static List<ProjectionState> list(ReadHandle store) {
+    return names(store).stream()
+        .map(it -> stateOf(it, store))
+        .filter(state -> state.header().exists())
+        .toList();
+  }
+
+  /** The names of the projections that have a sweep mark. */
+  static List<String> listUnswept(ReadHandle store) {
+    return names(store).stream()
+        .filter(it -> store.get(new Keys(ProjectionIds.idOf(it)).sweepMark()).isPresent())
+        .toList();
+  }
+
+  /** A dropped projection keeps its header, so it is included. */
+  private static List<String> names(ReadHandle store) {
     var names = new ArrayList<String>();
     store.scan(
         ProjectionKeys.HEADERS,
         Keys.endOf(ProjectionKeys.HEADERS),
         (key, value) -> names.add(Keys.idOf(key)));
-    return names.stream()
-        .map(it -> stateOf(it, store))
-        .filter(state -> state.header().exists())
-        .toList();
+    return names;
   }
 
   static ProjectionState stateOf(String name, ReadHandle store) {
@@ -123,7 +136,7 @@ final class StoredGeneration {
         values(key, keys::instance).map(ProjectionRecords::instance).toList(),
         offsets.map(ProjectionRecords::offset).toList(),
         new SkipRules(keys, store).summary(),
-        gapIn(keys),
+        gapIn(keys).withRejections(rejections()),
         store.get(keys.formerSources()).map(ProjectionRecords::feeds).orElse(List.of()),
         rebuilding().map(it -> it.state(key)));
   }
@@ -138,6 +151,11 @@ final class StoredGeneration {
   /** A generation may have a gap before it begins, so this takes the keys of any generation. */
   Gap gapIn(ProjectionKeys generation) {
     return store.get(generation.gap()).map(ProjectionRecords::gap).orElse(Gap.NONE);
+  }
+
+  /** They have a key of their own, because each read of the view looks them up. */
+  List<Gap.Rejection> rejections() {
+    return store.get(keys.rejections()).map(ProjectionRecords::rejections).orElse(List.of());
   }
 
   /** The value of one key of a kind, or those of all. */

@@ -55,6 +55,7 @@ final class Intake<O, E> implements QueryObserver {
   private final RecordedSources sources;
   private final SourceOrder order;
   private final Function<List<Feed>, CompletionStage<List<Share>>> shares;
+  private final Function<List<Feed>, CompletionStage<Map<Feed, Long>>> starts;
   private final DroppedEntries dropped;
   private final LongFunction<CompletionStage<?>> recordGap;
 
@@ -80,6 +81,7 @@ final class Intake<O, E> implements QueryObserver {
       RecordedSources sources,
       SourceOrder order,
       Function<List<Feed>, CompletionStage<List<Share>>> shares,
+      Function<List<Feed>, CompletionStage<Map<Feed, Long>>> starts,
       DroppedEntries dropped,
       LongFunction<CompletionStage<?>> recordGap) {
     this.recordGap = recordGap;
@@ -88,6 +90,7 @@ final class Intake<O, E> implements QueryObserver {
     this.sources = sources;
     this.order = order;
     this.shares = shares;
+    this.starts = starts;
     this.dropped = dropped;
   }
 
@@ -105,6 +108,11 @@ final class Intake<O, E> implements QueryObserver {
   @Override
   public CompletionStage<List<Share>> sharesOf(List<Feed> feeds) {
     return shares.apply(feeds);
+  }
+
+  @Override
+  public CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds) {
+    return starts.apply(feeds);
   }
 
   @Override

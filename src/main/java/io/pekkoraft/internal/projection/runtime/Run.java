@@ -12,6 +12,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Registration;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.projection.view.Gaps;
 import io.pekkoraft.internal.projection.view.InstanceRun;
 import io.pekkoraft.internal.projection.view.InstanceRun.Interrupted;
@@ -143,6 +144,8 @@ final class Run<O, E> {
     this.sources =
         new RecordedSources(
             (all, added) -> failingRun(admit(added).thenCompose(done -> register(all))));
+    var starts =
+        new RunStarts(begunIn, beginning(), gaps, sources, PluginStore.get(system).readers());
     this.dropped = new DroppedEntries(this);
     this.skips =
         new RunSkips(id, begunIn.skips().orderOf(id.key()), ClusterClock.get(system), events);
@@ -153,6 +156,7 @@ final class Run<O, E> {
             sources,
             order,
             feeds -> failingRun(sharesOf(feeds)),
+            feeds -> failingRun(starts.of(feeds)),
             dropped,
             start -> gaps.record(id.key(), start));
     this.executor = RaftDispatchers.projections(system);
@@ -210,12 +214,19 @@ final class Run<O, E> {
     return begunIn.header().generation();
   }
 
+  private Gaps.Beginning beginning() {
+    var hasView = processing.indexes().isPresent();
+    var hasInitialOffset = source.initialOffset().isPresent();
+    return new Gaps.Beginning(
+        SourceStarts.isFromScratch(begunIn.header().origin(), hasView, hasInitialOffset),
+        source.acceptsGap());
+  }
+
   /** One feed at a time, because the check of one may store a gap that covers the next. */
   private CompletionStage<Done> admit(List<Feed> feeds) {
     var admitted = CompletableFuture.completedStage(Done.done());
     for (var feed : feeds) {
-      admitted =
-          admitted.thenCompose(done -> gaps.admit(begunIn, id.key(), feed, source.acceptsGap()));
+      admitted = admitted.thenCompose(done -> gaps.admit(begunIn, id.key(), feed, beginning()));
     }
     return admitted;
   }

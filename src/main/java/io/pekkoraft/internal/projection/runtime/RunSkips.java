@@ -68,7 +68,8 @@ final class RunSkips {
   /** The envelope is skipped. The caller goes on to store its offset. */
   void add(Received<?> envelope, Skip skip) {
     log(envelope.place(), skip);
-    withOffset.add(new AtOffset(envelope.offset(), skip));
+    withOffset.add(
+        new AtOffset(envelope.offset(), skip.withEvent(envelope.entry().map(Skip.Event::of))));
   }
 
   /** Envelopes that can't be committed apart are skipped together. They may be of two events. */
@@ -102,7 +103,9 @@ final class RunSkips {
       events.accept(new Progress.EnvelopeFailed(failure, place, reference, true));
       return false;
     }
-    var skip = skipOf(reference, isOrdered ? Reason.OPERATOR : Reason.SETTING, failure.getCause());
+    var skip =
+        skipOf(reference, isOrdered ? Reason.OPERATOR : Reason.SETTING, failure.getCause())
+            .withEvent(Optional.of(Skip.Event.of(entry)));
     if (unreadable.putIfAbsent(entry.offset(), skip) == null) {
       log(place, skip);
     }

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.store.plugin.query.QueryObserver;
 import io.pekkoraft.internal.store.reader.FeedQuery;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -86,6 +87,11 @@ final class SourceTrial<O, E> implements QueryObserver {
   @Override
   public CompletionStage<List<Share>> sharesOf(List<Feed> feeds) {
     return run.intake.sharesOf(feeds);
+  }
+
+  @Override
+  public CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds) {
+    return run.intake.removedTo(feeds);
   }
 
   /** The offset that passes a skipped entry must be stored with the record of that. */

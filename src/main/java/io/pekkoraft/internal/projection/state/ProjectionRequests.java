@@ -429,6 +429,19 @@ public final class ProjectionRequests {
   }
 
   /**
+   * Lists the names of a group's projections, also dropped ones, whose deleted rows still have
+   * keys.
+   *
+   * @param slice any slice of the group
+   */
+  public record ListUnswept(int slice) implements ProjectionRequest<List<String>> {
+    @Override
+    public Workload workload() {
+      return Workload.QUERY;
+    }
+  }
+
+  /**
    * Lets an instance skip the envelope at an offset, if it fails on it again. The result is false
    * if the generation has ended.
    */
@@ -489,6 +502,33 @@ public final class ProjectionRequests {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
       return handler.recordGap(this);
+    }
+  }
+
+  /**
+   * Fixes the start of a source: see {@link SourceStarts}. The request does nothing if the source
+   * has a start, or if the generation has ended.
+   *
+   * @param basedOn the request also does nothing unless this is {@link
+   *     SourceStarts#firstOfOtherTags}
+   */
+  public record FixStart(String name, long inGeneration, Gap.Start start, long basedOn)
+      implements Write<Done> {
+    @Override
+    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
+      return handler.fixStart(this);
+    }
+  }
+
+  /**
+   * Stores that an instance of a view could not begin because of a gap, so that readers get an
+   * error. The request does nothing if the feed has been recorded as a source meanwhile.
+   */
+  public record RecordRejection(String name, long inGeneration, Gap.Rejection rejection)
+      implements Write<Done> {
+    @Override
+    public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
+      return handler.recordRejection(this);
     }
   }
 

@@ -3,24 +3,32 @@ package io.pekkoraft.internal.projection.view;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.state.Gap;
 import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordRejection;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.SliceHandover;
+import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.Feed.Share;
-import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.FindSharedRemoval;
+import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
+import io.pekkoraft.internal.store.FeedRequests.SweptEvent;
 import io.pekkoraft.internal.store.SourceBacklog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 
 /**
@@ -29,50 +37,137 @@ import org.apache.pekko.Done;
  * <p>The store remembers up to which offset each feed has lost events. A projection that is behind
  * that offset has a gap, which anybody can see, even while it is paused. Once it has passed the
  * offset, nothing would show the gap. So its reader stops there until the gap is stored.
+ *
+ * <p>The entities that were removed before the generation started are no gap: see {@link
+ * SourceStarts}.
  */
 public record Gaps(StoredProjection stored, long generation) {
+
+  /**
+   * How an instance treats the events that were deleted before it begins.
+   *
+   * @param isFromScratch see {@link SourceStarts#isFromScratch}
+   * @param acceptsGap whether the application accepts that events are missing
+   */
+  public record Beginning(boolean isFromScratch, boolean acceptsGap) {}
 
   /**
    * Checks a query before the store records it as a source. It passes if the projection has begun
    * to read that feed earlier.
    *
    * @param begunIn the state in which the instance's run has begun
-   * @param accepts whether the application accepts that events are missing
    * @return fails with an {@link IllegalStateException} if the instance would begin behind a
    *     deletion, or if a view would lack the earlier events of a source that it adds
    */
   public CompletionStage<Done> admit(
-      ProjectionState begunIn, String key, Feed feed, boolean accepts) {
+      ProjectionState begunIn, String key, Feed feed, Beginning beginning) {
     return read(/* mayBeStale= */ false)
         .thenCompose(
             state ->
                 state
                     .filter(it -> isBeginning(it, feed))
-                    .map(it -> admitBeginning(begunIn, it, key, feed, accepts))
+                    .map(it -> admitBeginning(begunIn, it, key, feed, beginning))
                     .orElse(completedStage(Done.done())));
   }
 
   private CompletionStage<Done> admitBeginning(
-      ProjectionState begunIn, ProjectionState state, String key, Feed feed, boolean accepts) {
+      ProjectionState begunIn, ProjectionState state, String key, Feed feed, Beginning beginning) {
     var gap = state.gap();
-    return objection(begunIn, state, key, feed, gap.acceptedTo())
+    return objection(begunIn, state, key, feed, beginning, gap.acceptedTo())
         .thenCompose(
             objection -> {
               if (objection.isEmpty()) {
                 return completedStage(Done.done());
-              } else if (accepts) {
+              } else if (beginning.acceptsGap()) {
                 return accept();
               } else if (!gap.hasUnusedConsent()) {
-                throw refusal(key, objection.get());
+                return reject(state, key, feed, objection.get());
               }
-              return objection(begunIn, state, key, feed, gap.consentTo())
+              return objection(begunIn, state, key, feed, beginning, gap.consentTo())
                   .thenCompose(
-                      remaining -> {
-                        if (remaining.isPresent()) {
-                          throw refusal(key, remaining.get());
-                        }
-                        return useConsent();
-                      });
+                      remaining ->
+                          remaining.isPresent()
+                              ? reject(state, key, feed, remaining.get())
+                              : useConsent());
+            });
+  }
+
+  /**
+   * Fails the instance, and first tells the readers of its view. If the instance has read another
+   * source so far, its rows only stand still, and may be read.
+   */
+  private CompletionStage<Done> reject(
+      ProjectionState state, String key, Feed feed, String objection) {
+    var recorded =
+        state.view().isPresent() && state.instanceOrNew(key).sources().isEmpty()
+            ? stored.write(
+                new RecordRejection(stored.name(), generation, new Gap.Rejection(key, feed)))
+            : completedStage(Done.done());
+    return recorded.thenCompose(done -> CompletableFuture.failedStage(refusal(key, objection)));
+  }
+
+  /**
+   * Returns the start of a recorded source, and fixes it if no instance has done so.
+   *
+   * @param end finds the end of the store. Each write up to that offset must be committed
+   */
+  public CompletionStage<Long> fixStart(
+      Feed source, Beginning beginning, Supplier<CompletionStage<Long>> end) {
+    return read(/* mayBeStale= */ false)
+        .thenCompose(
+            state -> {
+              // If the generation has ended, the store refuses the run's commits.
+              long start =
+                  state.map(it -> SourceStarts.of(it, source)).orElse(SourceStarts.BEGINNING);
+              if (start != SourceStarts.PENDING) {
+                return completedStage(start);
+              }
+              var offset =
+                  beginning.isFromScratch() ? end.get() : completedStage(SourceStarts.BEGINNING);
+              return offset
+                  .thenCompose(it -> tryToFixStart(source, it, beginning))
+                  .thenCompose(done -> fixStart(source, beginning, end));
+            });
+  }
+
+  /**
+   * Tags start one after the other. If an entity with two of them is removed in between, the view
+   * gets the events with the first tag and ignores the others, so it has a gap. The state is read
+   * after the end of the store, so it has each tag that can start earlier than this one.
+   */
+  private CompletionStage<Done> tryToFixStart(Feed source, long end, Beginning beginning) {
+    return read(/* mayBeStale= */ false)
+        .thenCompose(
+            state -> {
+              if (state.isEmpty() || state.get().gap().startOf(source).isPresent()) {
+                return completedStage(Done.done());
+              }
+              var first = SourceStarts.firstOfOtherTags(state.get(), source);
+              var isFirst = first == SourceStarts.PENDING || !beginning.isFromScratch();
+              var start = isFirst ? end : Math.max(first, end);
+              var others = SourceStarts.otherTags(state.get(), source);
+              var checked =
+                  start > first
+                      ? recordSharedRemoval(source, others, first, start, beginning)
+                      : completedStage(Done.done());
+              var request =
+                  new FixStart(stored.name(), generation, new Gap.Start(source, start), first);
+              return checked.thenCompose(done -> stored.write(request));
+            });
+  }
+
+  private CompletionStage<Done> recordSharedRemoval(
+      Feed tag, List<Feed> otherTags, long after, long upTo, Beginning beginning) {
+    return stored
+        .client()
+        .askAllGroups(
+            slice -> new FindSharedRemoval(slice, tag, otherTags, after, upTo), stored.timeout())
+        .thenCompose(
+            isShared -> {
+              if (!isShared.contains(true)) {
+                return completedStage(Done.done());
+              }
+              return beginning.acceptsGap() ? accept() : recordMissed();
             });
   }
 
@@ -87,7 +182,12 @@ public record Gaps(StoredProjection stored, long generation) {
 
   /** Why a feed that begins now would lack events above {@code acceptedTo}, if it would. */
   private CompletionStage<Optional<String>> objection(
-      ProjectionState begunIn, ProjectionState state, String key, Feed feed, long acceptedTo) {
+      ProjectionState begunIn,
+      ProjectionState state,
+      String key,
+      Feed feed,
+      Beginning beginning,
+      long acceptedTo) {
     var offset = Positions.numberOf(begunIn.offsetOf(key));
     var instance = begunIn.instanceOrNew(key);
     var isAdded =
@@ -114,7 +214,12 @@ public record Gaps(StoredProjection stored, long generation) {
                 .client()
                 .findBacklog(needed, passedTo, /* mayBeStale= */ false, stored.timeout())
                 .thenApply(backlog -> !backlog.isEmpty());
-    return anySwept(List.of(new FeedOffset(feed, neededAfter)))
+    var removedTo = SourceStarts.of(state, feed);
+    var isAtZero = Positions.numberOf(state.offsetOf(key)).equals(OptionalLong.of(0));
+    if (removedTo == SourceStarts.PENDING && !(beginning.isFromScratch() && isAtZero)) {
+      removedTo = SourceStarts.BEGINNING;
+    }
+    return anySwept(List.of(new NeededEvents(feed, start.getAsLong(), acceptedTo, removedTo)))
         .thenCombine(
             isPassed,
             (isSwept, hasPassed) ->
@@ -144,24 +249,25 @@ public record Gaps(StoredProjection stored, long generation) {
             + " with RaftProjection.acceptingGap.");
   }
 
-  /** Whether any of these feeds has lost an event above its offset. */
-  public CompletionStage<Boolean> anySwept(List<FeedOffset> starts) {
-    return lastSwept(starts, /* mayBeStale= */ false).thenApply(swept -> !swept.isEmpty());
+  /** Whether any of these events is gone. */
+  public CompletionStage<Boolean> anySwept(List<NeededEvents> needed) {
+    return lastSwept(needed, /* mayBeStale= */ false).thenApply(swept -> !swept.isEmpty());
   }
 
   /** Whether the feed of any position has an event after it, or has lost such an event. */
-  public CompletionStage<Boolean> hasEventsAfter(List<Position> positions, boolean mayBeStale) {
+  public CompletionStage<Boolean> hasEventsAfter(
+      ProjectionState state, List<Position> positions, boolean mayBeStale) {
     if (positions.isEmpty()) {
       return completedStage(false);
     }
-    var starts = positions.stream().map(it -> new FeedOffset(it.feed(), it.processedTo())).toList();
+    var needed = SourceStarts.neededAfter(state, positions);
     return stored
         .client()
         .findBacklog(positions, SourceBacklog.NOW, mayBeStale, stored.timeout())
         .thenCompose(
             backlog ->
                 backlog.isEmpty()
-                    ? lastSwept(starts, mayBeStale).thenApply(swept -> !swept.isEmpty())
+                    ? lastSwept(needed, mayBeStale).thenApply(swept -> !swept.isEmpty())
                     : completedStage(true));
   }
 
@@ -245,7 +351,7 @@ public record Gaps(StoredProjection stored, long generation) {
     if (before.gap().isMissed()) {
       return completedStage(true);
     }
-    return lastSwept(startsOf(before, offsetOf), mayBeStale)
+    return lastSwept(neededBy(before, offsetOf), mayBeStale)
         .thenCompose(
             swept ->
                 swept.isEmpty()
@@ -256,36 +362,34 @@ public record Gaps(StoredProjection stored, long generation) {
   }
 
   private static boolean lacksAny(
-      ProjectionState state, Function<Position, OptionalLong> offsetOf, List<FeedOffset> swept) {
+      ProjectionState state, Function<Position, OptionalLong> offsetOf, List<SweptEvent> swept) {
     return state.gap().isMissed()
-        || startsOf(state, offsetOf).stream()
-            .anyMatch(start -> swept.stream().anyMatch(event -> start.isBefore(event)));
+        || neededBy(state, offsetOf).stream()
+            .anyMatch(needed -> swept.stream().anyMatch(needed::includes));
   }
 
-  private static List<FeedOffset> startsOf(
+  private static List<NeededEvents> neededBy(
       ProjectionState state, Function<Position, OptionalLong> offsetOf) {
-    var starts = new ArrayList<FeedOffset>();
+    var needed = new ArrayList<NeededEvents>();
     for (var position : Positions.of(state)) {
       offsetOf
           .apply(position)
-          .ifPresent(
-              it ->
-                  starts.add(
-                      new FeedOffset(position.feed(), Math.max(it, state.gap().acceptedTo()))));
+          .ifPresent(it -> needed.add(SourceStarts.neededAfter(state, position.feed(), it)));
     }
-    return starts;
+    return needed;
   }
 
   /** Asks only the groups of these feeds, so that no other can hold a projection up. */
-  private CompletionStage<List<FeedOffset>> lastSwept(List<FeedOffset> starts, boolean mayBeStale) {
+  private CompletionStage<List<SweptEvent>> lastSwept(
+      List<NeededEvents> needed, boolean mayBeStale) {
     var client = stored.client();
     var layout = client.layout();
     return Stages.all(
-            starts.stream()
-                .map(FeedOffset::feed)
+            needed.stream()
+                .map(NeededEvents::feed)
                 .flatMap(it -> layout.numbersOfSlices(it.minSlice(), it.maxSlice()).stream())
                 .distinct()
-                .map(group -> new FindDeletions(layout.firstSliceOf(group), starts, mayBeStale))
+                .map(group -> new FindDeletions(layout.firstSliceOf(group), needed, mayBeStale))
                 .map(request -> client.ask(request, stored.timeout()))
                 .toList())
         .thenApply(byGroup -> byGroup.stream().flatMap(List::stream).toList());

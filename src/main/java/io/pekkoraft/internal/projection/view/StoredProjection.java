@@ -5,6 +5,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Scan;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
@@ -62,17 +63,28 @@ public record StoredProjection(String name, EventClient client, Duration timeout
         : CompletableFuture.completedStage(polled);
   }
 
+  /**
+   * Reads the served rows of the first keys. Fails with an {@link IllegalStateException} if the
+   * view has a rejected instance.
+   */
+  public CompletionStage<RowPage> rows(List<String> keys) {
+    return forReader(read(new ReadRows(name, keys)));
+  }
+
+  private static <R> CompletionStage<R> forReader(CompletionStage<R> read) {
+    return read.exceptionallyCompose(
+        failure ->
+            CompletableFuture.failedStage(
+                Causes.unwrapped(failure) instanceof SequenceConflict incomplete
+                    ? new IllegalStateException(incomplete.getMessage())
+                    : failure));
+  }
+
   /** Fails with an {@link IllegalStateException} if the page could lack rows. */
   public CompletionStage<RowPage> scan(RowCursor cursor, Detail detail, int limit) {
     var scans = List.of(new Scan(cursor.range(), detail, limit));
-    return read(new ScanRows(name, ProjectionRequests.SERVED, scans))
+    return forReader(read(new ScanRows(name, ProjectionRequests.SERVED, scans)))
         .thenApply(pages -> pages.get(0))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedStage(
-                    Causes.unwrapped(failure) instanceof SequenceConflict incomplete
-                        ? new IllegalStateException(incomplete.getMessage())
-                        : failure))
         .thenApply(
             page -> {
               var clearedIn = page.source().clearedIn();

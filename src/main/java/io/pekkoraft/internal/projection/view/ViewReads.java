@@ -3,7 +3,6 @@ package io.pekkoraft.internal.projection.view;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Row;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
 import io.pekkoraft.internal.store.plugin.PluginStore;
@@ -106,7 +105,7 @@ public final class ViewReads<R> {
     var rows = codec.of(table);
     return codec
         .values
-        .forCaller(stored.read(new ReadRows(stored.name(), List.of(rows.storedKey(key)))))
+        .forCaller(stored.rows(List.of(rows.storedKey(key))))
         .thenApply(page -> checked(page, rows).rows().get(0))
         .thenApply(row -> row.value().map(value -> rows.decode(row.key(), value)));
   }
@@ -137,9 +136,7 @@ public final class ViewReads<R> {
     var next = keys.subList(read, Math.min(keys.size(), read + MAX_KEYS_OF_PART));
     return next.isEmpty()
         ? CompletableFuture.completedStage(parts)
-        : stored
-            .read(new ReadRows(stored.name(), next))
-            .thenCompose(part -> readAll(parts.add(part), keys));
+        : stored.rows(next).thenCompose(part -> readAll(parts.add(part), keys));
   }
 
   /**

@@ -162,7 +162,14 @@ public sealed interface Line {
     }
   }
 
-  record DeletionMark(int slice, int topic, @JsonFormat(shape = STRING) Optional<Long> offset)
+  /**
+   * @param removedAt see {@link io.pekkoraft.internal.store.DeletionMark#removedAt}
+   */
+  record DeletionMark(
+      int slice,
+      int topic,
+      @JsonFormat(shape = STRING) Optional<Long> offset,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) @JsonFormat(shape = STRING) long removedAt)
       implements Line {}
 
   record Projection(
@@ -174,7 +181,8 @@ public sealed interface Line {
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) long unlistedSkips,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) @JsonFormat(shape = STRING) long gapAcceptedTo,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean missedEvents,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Feed> formerSources)
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Feed> formerSources,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Share> sourceStarts)
       implements Line {}
 
   /**
@@ -244,7 +252,8 @@ public sealed interface Line {
       String offset,
       Skip.Reason reason,
       String cause,
-      Instant timestamp)
+      Instant timestamp,
+      Optional<Skip.Event> event)
       implements Line {}
 
   /** An offset of a lost history, from which no query may resume. */

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.projection.state.RowKeys;
 import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.recovery.export.Line.Selection;
 import io.pekkoraft.internal.recovery.export.Line.Value;
+import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.store.SnapshotRecord;
@@ -65,15 +66,8 @@ final class Lines {
           .get()
           .map(group -> new ProjectionContent(group.handle()))
           .forEach(group -> group.projections().forEach(it -> projection(it, group)));
-      groups
-          .get()
-          .forEach(
-              it ->
-                  it.deletionMarks(
-                      mark ->
-                          add(
-                              new Line.DeletionMark(
-                                  mark.slice(), mark.topic(), Optional.of(mark.offset())))));
+      groups.get().forEach(it -> it.deletionMarks(this::addMark));
+      groups.get().forEach(it -> it.removalMarks(this::addMark));
       groups.get().forEach(it -> it.refusedOffsets(offset -> add(new Line.RefusedOffset(offset))));
     }
     out.accept(new Line.End(count));
@@ -112,6 +106,12 @@ final class Lines {
     }
     gaps.addAll(latest.values());
     return gaps;
+  }
+
+  private void addMark(DeletionMark mark) {
+    add(
+        new Line.DeletionMark(
+            mark.slice(), mark.topic(), Optional.of(mark.offset()), mark.removedAt()));
   }
 
   private void add(Line line) {
@@ -243,10 +243,15 @@ final class Lines {
             unlisted,
             state.gap().acceptedTo(),
             state.gap().isMissed(),
-            state.formerSources()));
+            state.formerSources(),
+            state.gap().starts().stream()
+                .map(it -> new Line.Share(it.source(), it.offset()))
+                .toList()));
     for (var it : group.skips(state)) {
       var time = Instant.ofEpochMilli(it.at());
-      add(new Line.Skipped(name, it.instance(), it.offset(), it.reason(), it.cause(), time));
+      add(
+          new Line.Skipped(
+              name, it.instance(), it.offset(), it.reason(), it.cause(), time, it.event()));
     }
     for (var it : state.offsets()) {
       add(new Line.Offset(name, it.key(), it.isOfPartition(), it.value().map(Value::of)));

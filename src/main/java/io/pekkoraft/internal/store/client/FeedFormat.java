@@ -37,7 +37,8 @@ final class FeedFormat {
         .number(fetch.after())
         .number(fetch.to())
         .number(fetch.maxBytes())
-        .flag(fetch.isForProjection());
+        .flag(fetch.isForProjection())
+        .number(fetch.removedTo());
   }
 
   private static Fetch readFetch(RecordInput in) {
@@ -49,7 +50,8 @@ final class FeedFormat {
         in.number(),
         in.number(),
         in.integer(),
-        in.flag());
+        in.flag(),
+        in.number());
   }
 
   private static void writeWatch(RecordOutput out, Watch watch) {

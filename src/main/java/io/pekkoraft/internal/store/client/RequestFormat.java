@@ -43,6 +43,7 @@ import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.FindSharedRemoval;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
@@ -116,15 +117,15 @@ public final class RequestFormat {
         .add("append/2", Append.class, APPEND, DONE)
         .add("recover/3", Recover.class)
         .add("replay/2", Replay.class)
-        .add("fetch/3", Fetch.class, FeedFormat.FETCH, FeedFormat.PAGE)
+        .add("fetch/4", Fetch.class, FeedFormat.FETCH, FeedFormat.PAGE)
         .add("find-time/2", FindTime.class)
-        .add("watch/2", Watch.class, FeedFormat.WATCH, FeedFormat.PROGRESS)
+        .add("watch/3", Watch.class, FeedFormat.WATCH, FeedFormat.PROGRESS)
         .add("describe/1", Describe.class)
         .add("load-snapshot/3", LoadSnapshot.class)
         .add("save-snapshot/4", SaveSnapshot.class, DONE)
         .add("delete-snapshots/2", DeleteSnapshots.class, DONE)
         .add("delete-events/2", DeleteEvents.class, DONE)
-        .add("delete-entity/3", DeleteEntity.class)
+        .add("delete-entity/4", DeleteEntity.class)
         .add("reset-numbers/2", ResetNumbers.class, DONE)
         .add("prune/2", Prune.class, DONE)
         .add("inspect/2", Inspect.class)
@@ -140,8 +141,9 @@ public final class RequestFormat {
         .add("list-namespaces/1", ListNamespaces.class)
         .add("find-backlog/1", FindBacklog.class)
         .add("locate-event/1", LocateEvent.class)
-        .add("find-deletions/2", FindDeletions.class)
-        .add("import-slice/2", ImportSlice.class, DONE)
+        .add("find-deletions/3", FindDeletions.class)
+        .add("find-shared-removal/1", FindSharedRemoval.class)
+        .add("import-slice/3", ImportSlice.class, DONE)
         .add("import-head/1", ImportHead.class, DONE);
   }
 

@@ -89,7 +89,8 @@ final class Cursor {
     this.readTo = rest.after();
     this.numbers = rest.numbers();
     this.changedTo = group.lastOffset();
-    this.mayReadStale = !reader.isForProjection(); // A projection gets deleted events anyway.
+    // A projection gets deleted events anyway, except those of the entities that it ignores.
+    this.mayReadStale = !reader.isForProjection() || rest.after() < reader.removedTo(feed);
   }
 
   int topic() {
@@ -234,7 +235,8 @@ final class Cursor {
             readTo,
             fetchableTo(),
             Math.max(bytes, nextBytes),
-            reader.isForProjection());
+            reader.isForProjection(),
+            reader.removedTo(feed));
     readers.ask(
         request,
         (page, failure) -> {
@@ -289,7 +291,15 @@ final class Cursor {
     var maxBytes = readers.budget.maxPageBytes() / 2;
     var fetch =
         new Fetch(
-            group.slice, feed, numbers, after, after, after, maxBytes, reader.isForProjection());
+            group.slice,
+            feed,
+            numbers,
+            after,
+            after,
+            after,
+            maxBytes,
+            reader.isForProjection(),
+            reader.removedTo(feed));
     // A feed of one id is read by its sequence numbers, which may advance while the watch waits.
     var wantsPage = feed.kind() != Feed.Kind.EVENTS_BY_ID && isLikelyToUsePage();
     return new FeedSubscription(

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.Watch;
+import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.Offsets;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -71,6 +73,9 @@ public final class FeedReader {
   /** See {@link Readers#openForProjection}; empty for an ordinary query. */
   private final Optional<Supplier<CompletionStage<?>>> onGap;
 
+  /** See {@link Readers#openForProjection}. */
+  private final Map<Feed, Long> removedTo;
+
   /** The calls of {@link #onGap} that have not completed. */
   private int openGaps;
 
@@ -78,7 +83,9 @@ public final class FeedReader {
       Readers readers,
       FeedQuery query,
       boolean isListed,
+      Map<Feed, Long> removedTo,
       Optional<Supplier<CompletionStage<?>>> onGap) {
+    this.removedTo = removedTo;
     this.onGap = onGap;
     this.readers = readers;
     this.query = query;
@@ -125,6 +132,10 @@ public final class FeedReader {
 
   boolean isForProjection() {
     return onGap.isPresent();
+  }
+
+  long removedTo(Feed feed) {
+    return removedTo.getOrDefault(feed, 0L);
   }
 
   void reportGap() {

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.client.EventClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -78,18 +79,23 @@ public final class Readers {
    *     a lag
    */
   public FeedReader open(FeedQuery query, boolean isListed) {
-    return start(new FeedReader(this, query, isListed, Optional.empty()));
+    return start(new FeedReader(this, query, isListed, Map.of(), Optional.empty()));
   }
 
   /**
    * Opens a reader that also gets the deleted events which are held back.
    *
+   * @param removedTo see {@link io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}; 0 for a
+   *     feed that it lacks
    * @param onGap is called when events that the reader has yet to read were swept. No further entry
    *     is delivered until its stage completes, and its failure fails the reader. It must not block
    */
   public FeedReader openForProjection(
-      FeedQuery query, boolean isListed, Supplier<CompletionStage<?>> onGap) {
-    return start(new FeedReader(this, query, isListed, Optional.of(onGap)));
+      FeedQuery query,
+      boolean isListed,
+      Map<Feed, Long> removedTo,
+      Supplier<CompletionStage<?>> onGap) {
+    return start(new FeedReader(this, query, isListed, removedTo, Optional.of(onGap)));
   }
 
   private FeedReader start(FeedReader reader) {

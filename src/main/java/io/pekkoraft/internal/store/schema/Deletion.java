@@ -17,7 +17,10 @@ import io.pekkoraft.internal.store.replica.EarlierDeletion;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -33,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The sweep stops at the first event that a projection still needs ({@link Holds}). The id then
  * gets {@link HeldEvents} instead of a sweep mark, and the writer comes back to it later.
  *
+ * <p>A sweep leaves marks for the projections that have not read the events: {@link RemovalMarks}
+ * for a {@link Removal}, and {@link DeletionMarks} for any other deletion.
+ *
  * <p>Keys are deleted one by one: each event has index keys elsewhere, and range deletions slow
  * down RocksDB's reads.
  */
@@ -44,6 +50,12 @@ final class Deletion {
   private final Garbage garbage = new Garbage();
   private final DeletionMarks deleted;
   private final boolean isMarked;
+
+  /** The stored removals of the id, and the one that is being decided. */
+  private final List<Removal> removals;
+
+  /** What this batch sweeps of each removal. */
+  private final Map<Removal, DeletionMarks> removed = new LinkedHashMap<>();
 
   private final HeldEvents held;
   private final Supplier<Holds> readHolds;
@@ -67,6 +79,7 @@ final class Deletion {
     this.handle = handle;
     this.readHolds = readHolds;
     this.deleted = new DeletionMarks(persistenceId);
+    this.removals = new ArrayList<>(Removal.read(keys, head, handle));
     this.isMarked = handle.get(keys.sweepMark()).isPresent();
     this.held = head.hasUnswept() ? HeldEvents.read(keys, handle) : HeldEvents.NONE;
   }
@@ -164,7 +177,7 @@ final class Deletion {
     }
     RepairFence.requireCurrent(request, handle);
     var state = States.find(id, head, handle).filter(it -> !keepsState);
-    erase(state);
+    erase(state, request.isRemoval());
     return change -> {
       if (keepsState) {
         head = head.existing();
@@ -239,22 +252,27 @@ final class Deletion {
   }
 
   Decision<Boolean> purge() {
-    erase(States.find(id, head, handle));
+    erase(States.find(id, head, handle), /* isRemoval= */ false);
+    var sweptTo = head.sweptTo();
     // The head goes last, because it hides the keys that are left.
     head = garbage.hasMore() ? head.withRevision(0) : Head.NONE;
     return change -> {
       change.delete(keys.state());
       writeKeys(change);
+      deleteRemovalsUpTo(sweptTo, change);
       return !garbage.hasMore();
     };
   }
 
   /** The caller replaces or deletes the state's own key. */
-  private void erase(Optional<States.Stored> state) {
+  private void erase(Optional<States.Stored> state, boolean isRemoval) {
     // First, because only the first record is certain to be accepted, and no later sweep would find
     // these keys.
     garbage.offer(idEntry(), 0, dependentKeys(state));
     head = head.erased(Snapshots.newestSequenceNr(keys, handle));
+    if (isRemoval) {
+      removals.add(new Removal(before.deletedTo(), head.erasedAt(), Removal.UNWRITTEN));
+    }
     collect();
   }
 
@@ -285,14 +303,18 @@ final class Deletion {
   }
 
   private boolean offer(byte[] key, int valueSize, Events.Stored event) {
-    var topics = deleted.topicsOf(event.event());
+    var marks =
+        Removal.deleting(event.event().sequenceNr(), removals)
+            .map(removal -> removed.computeIfAbsent(removal, it -> new DeletionMarks(id)))
+            .orElse(deleted);
+    var topics = marks.topicsOf(event.event());
     if (event.event().isPlaceholder()) {
-      deleted.add(List.of(Topic.ANY_TAG), DeletionMark.UNKNOWN_OFFSET); // Their tags are unknown.
+      marks.add(List.of(Topic.ANY_TAG), DeletionMark.UNKNOWN_OFFSET); // Their tags are unknown.
     }
-    garbage.reserve(deleted.bytesFor(topics));
+    garbage.reserve(marks.bytesFor(topics));
     var accepted = garbage.offer(key, valueSize, event.dependentKeys(id));
     if (accepted) {
-      deleted.add(topics, event.offset());
+      marks.add(topics, event.offset());
     }
     return accepted;
   }
@@ -304,9 +326,33 @@ final class Deletion {
   private void write(MutationBuilder change) {
     writeKeys(change);
     change.addAll(raisedMarks);
+    writeRemovals(change);
     if (garbage.hasMore()) {
       change.followWith(MutationBuilder.FollowUp.SWEEP);
     }
+  }
+
+  private void writeRemovals(MutationBuilder change) {
+    var marks = Mutations.builder();
+    for (var removal : removals) {
+      var isNew = removal.at() == Removal.UNWRITTEN;
+      var at = isNew ? change.anyOffset() : removal.at();
+      if (removed.containsKey(removal)) {
+        removed.get(removal).marks(at).forEach(mark -> RemovalMarks.put(mark, marks));
+      }
+      if (isNew && removal.tombstone() > head.sweptTo()) {
+        var stored = new Removal(removal.after(), removal.tombstone(), at);
+        change.put(keys.removal(removal.tombstone()), stored.encode());
+      }
+    }
+    change.addAll(marks.build());
+    deleteRemovalsUpTo(head.sweptTo(), change);
+  }
+
+  private void deleteRemovalsUpTo(long sweptTo, MutationBuilder change) {
+    removals.stream()
+        .filter(it -> it.at() != Removal.UNWRITTEN && it.tombstone() <= sweptTo)
+        .forEach(it -> change.delete(keys.removal(it.tombstone())));
   }
 
   private void writeKeys(MutationBuilder change) {

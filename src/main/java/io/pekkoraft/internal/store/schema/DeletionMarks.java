@@ -7,16 +7,19 @@ import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
-import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
+import io.pekkoraft.internal.store.FeedRequests.SweptEvent;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -27,6 +30,9 @@ import java.util.TreeMap;
  * <p>Each mark has two keys. Readers use the one that is ordered by offset, so that one seek checks
  * a page. The other one lets the next sweep of the slice replace it. Two ids of a slice may be
  * swept at the same time; then a key of the first kind is left over, and is still true.
+ *
+ * <p>The events of a {@link Removal} leave {@link RemovalMarks} instead. The reads of this class
+ * cover both kinds.
  */
 final class DeletionMarks {
   /** About what a mark adds to a batch. */
@@ -73,16 +79,19 @@ final class DeletionMarks {
     topics.forEach(topic -> offsets.merge(topic, offset, Math::max));
   }
 
-  List<DeletionMark> marks() {
+  /**
+   * @param removedAt see {@link DeletionMark#removedAt}
+   */
+  List<DeletionMark> marks(long removedAt) {
     return offsets.entrySet().stream()
-        .map(it -> new DeletionMark(slice, it.getKey(), it.getValue()))
+        .map(it -> new DeletionMark(slice, it.getKey(), it.getValue(), removedAt))
         .toList();
   }
 
   /** The changes that raise the stored marks. */
   Mutations raise(ReadHandle handle) {
     var changes = Mutations.builder();
-    for (var mark : marks()) {
+    for (var mark : marks(/* removedAt= */ 0)) {
       var stored = storedOffset(slice, mark.topic(), handle);
       if (stored < mark.offset()) {
         if (stored > 0) {
@@ -95,6 +104,10 @@ final class DeletionMarks {
   }
 
   static void put(DeletionMark mark, Mutations.Builder changes) {
+    if (mark.removedAt() > 0) {
+      RemovalMarks.put(mark, changes);
+      return;
+    }
     var offset = new RecordOutput().number(mark.offset()).toArray();
     changes.put(Keys.deletionMark(mark.slice(), mark.topic()), offset);
     changes.put(Keys.sweptEvent(mark.topic(), mark.offset(), mark.slice()), new byte[0]);
@@ -121,38 +134,60 @@ final class DeletionMarks {
     return new DeletionMark(Keys.sliceOf(key), fields.getInt(), fields.getLong());
   }
 
-  /** Whether an event of a feed with an offset above {@code after} was swept. In doubt, it was. */
-  static boolean hasGap(Feed feed, long after, ReadHandle handle) {
-    var found = new ArrayList<byte[]>();
+  /** Whether any of these events was swept. In doubt, it was. */
+  static boolean hasGap(NeededEvents needed, ReadHandle handle) {
+    var found = new ArrayList<DeletionMark>();
+    var feed = needed.feed();
     for (var topic : topicsOf(feed)) {
       handle.scan(
-          Keys.sweptEvent(topic, after, Slices.COUNT),
+          Keys.sweptEvent(topic, needed.lowestGap(), Slices.COUNT),
           Keys.sweptEvent(topic, Long.MAX_VALUE, Slices.COUNT),
-          (key, value) -> !(feed.contains(Keys.sliceOf(key)) && found.add(key)));
+          (key, value) -> !(feed.contains(Keys.sliceOf(key)) && found.add(ofTopic(key))));
+      RemovalMarks.scan(
+          topic,
+          needed.lowestRemoval(),
+          handle,
+          mark -> !(needed.includes(SweptEvent.of(feed, mark)) && found.add(mark)));
     }
     return !found.isEmpty();
   }
 
-  static List<FeedOffset> find(FindDeletions request, ReadHandle handle) {
-    var found = new ArrayList<FeedOffset>();
-    for (var start : request.starts()) {
-      var feed = start.feed();
+  static List<SweptEvent> find(FindDeletions request, ReadHandle handle) {
+    var found = new ArrayList<SweptEvent>();
+    for (var needed : request.needed()) {
+      var feed = needed.feed();
       for (var topic : topicsOf(feed)) {
         handle.scanBackward(
-            Keys.sweptEvent(topic, start.offset(), Slices.COUNT),
+            Keys.sweptEvent(topic, needed.lowestGap(), Slices.COUNT),
             Keys.sweptEvent(topic, Long.MAX_VALUE, Slices.COUNT),
-            (key, value) -> {
-              var mark = ofTopic(key);
-              var ofSlice = new Feed(feed.kind(), feed.name(), mark.slice(), mark.slice());
-              return !(feed.contains(mark.slice())
-                  && found.add(new FeedOffset(ofSlice, mark.offset())));
-            });
+            (key, value) ->
+                !(feed.contains(Keys.sliceOf(key))
+                    && found.add(SweptEvent.of(feed, ofTopic(key)))));
+        lastRemoved(needed, topic, handle).ifPresent(found::add);
       }
     }
     return found;
   }
 
-  private static List<Integer> topicsOf(Feed feed) {
+  private static Optional<SweptEvent> lastRemoved(
+      NeededEvents needed, int topic, ReadHandle handle) {
+    var last = new ArrayDeque<SweptEvent>();
+    RemovalMarks.scan(
+        topic,
+        needed.lowestRemoval(),
+        handle,
+        mark -> {
+          var event = SweptEvent.of(needed.feed(), mark);
+          if (needed.includes(event) && (last.isEmpty() || last.peek().offset() < event.offset())) {
+            last.clear();
+            last.add(event);
+          }
+          return true;
+        });
+    return Optional.ofNullable(last.peek());
+  }
+
+  static List<Integer> topicsOf(Feed feed) {
     return switch (feed.kind()) {
       case EVENTS_BY_TAG -> List.of(Topic.of(feed).hash(), ANY_TAG);
       case EVENTS_BY_TYPE -> List.of(Topic.of(feed).hash());

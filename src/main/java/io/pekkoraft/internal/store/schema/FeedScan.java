@@ -6,6 +6,7 @@ import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -49,6 +50,7 @@ final class FeedScan {
   private final ReadHandle handle;
   private final long end;
   private final Map<String, Head> heads = new LinkedHashMap<>();
+  private final Map<String, List<Removal>> removals = new LinkedHashMap<>();
 
   /** By offset, which merges the indexes of several names. */
   private final TreeMap<Long, Reference> references = new TreeMap<>();
@@ -90,8 +92,8 @@ final class FeedScan {
             .filter(reference -> request.feed().contains(Slices.sliceOf(reference.persistenceId())))
             .toList());
     // In the same read handle as the entries, so no sweep can pass between the two.
-    var hasGap =
-        request.isForProjection() && DeletionMarks.hasGap(request.feed(), request.after(), handle);
+    var needed = new NeededEvents(request.feed(), request.after(), 0, request.removedTo());
+    var hasGap = request.isForProjection() && DeletionMarks.hasGap(needed, handle);
     return new FeedPage(entries, readTo, end, nextBytes, hasGap);
   }
 
@@ -138,6 +140,7 @@ final class FeedScan {
     mayHideEvents =
         (index == Index.EVENTS_BY_TYPE || index == Index.EVENTS_BY_TAG)
             && (mayHave(Keys.STAGING_MARKS)
+                || request.after() < request.removedTo() && mayHave(Keys.REMOVALS)
                 || !request.isForProjection()
                     && (mayHave(Keys.SWEEP_MARKS) || mayHave(Keys.HOLD_MARKS)));
     var open = new ArrayList<Collector>();
@@ -195,10 +198,26 @@ final class FeedScan {
     }
   }
 
-  /** Whether an event belongs to an unfinished write, or is deleted and only for projections. */
+  /**
+   * Whether an event belongs to an unfinished write, or is deleted and held back only for other
+   * readers.
+   */
   private boolean isHidden(Reference reference) {
     return reference.number() > headOf(reference).highest()
-        || !request.isForProjection() && isDeleted(reference);
+        || !request.isForProjection() && isDeleted(reference)
+        || isOfIgnoredEntity(reference);
+  }
+
+  private boolean isOfIgnoredEntity(Reference reference) {
+    if (reference.offset() > request.removedTo()) {
+      return false; // A removal follows the events of its entity.
+    }
+    var ofId =
+        removals.computeIfAbsent(
+            reference.persistenceId(), id -> Removal.read(new Keys(id), headOf(reference), handle));
+    return Removal.following(reference.number(), ofId)
+        .filter(removal -> removal.at() <= request.removedTo())
+        .isPresent();
   }
 
   private boolean isDeleted(Reference reference) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.store.schema;
 
+import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
@@ -25,6 +27,12 @@ import java.util.function.ObjLongConsumer;
  * data is missing.
  */
 public record GroupContent(ReadHandle handle) {
+  /** About 20 MB of heap. */
+  private static final int MARKS_PER_PASS = 250_000;
+
+  private static final BinaryOperator<DeletionMark> HIGHER =
+      BinaryOperator.maxBy(Comparator.comparingLong(DeletionMark::offset));
+
   /** Gets the events of one id. */
   public interface EventVisitor {
     /**
@@ -79,18 +87,16 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /**
-   * Visits one mark for each slice and topic. The deleted events that still have keys count as
-   * swept, because {@link #events} leaves them out.
+   * Visits one mark for each slice and topic, apart from those of removals. The deleted events that
+   * still have keys count as swept, because {@link #events} leaves them out.
    */
   public void deletionMarks(Consumer<DeletionMark> visitor) {
     var due = new TreeMap<byte[], DeletionMark>(Arrays::compareUnsigned);
     Consumer<DeletionMark> add =
-        mark ->
-            due.merge(
-                Keys.deletionMark(mark.slice(), mark.topic()),
-                mark,
-                BinaryOperator.maxBy(Comparator.comparingLong(DeletionMark::offset)));
-    scan(Keys.HOLD_MARKS, (key, value) -> marksOfUnswept(Keys.idOf(key)).forEach(add));
+        mark -> due.merge(Keys.deletionMark(mark.slice(), mark.topic()), mark, HIGHER);
+    scan(
+        Keys.HOLD_MARKS,
+        (key, value) -> marksOfUnswept(Keys.idOf(key), Optional.empty()).forEach(add));
     scan(
         Keys.SWEPT_EVENTS,
         (key, value) -> {
@@ -109,19 +115,69 @@ public record GroupContent(ReadHandle handle) {
     due.values().forEach(visitor);
   }
 
-  private List<DeletionMark> marksOfUnswept(String id) {
+  /**
+   * Visits the marks of the removed entities. Here too, events that still have keys count as swept.
+   * The keys are ordered by topic, so they are sorted in memory, some slices at a time.
+   */
+  public void removalMarks(Consumer<DeletionMark> visitor) {
+    var counts = new int[Slices.COUNT];
+    unorderedRemovalMarks(mark -> counts[mark.slice()]++);
+    for (var slice = 0; slice < Slices.COUNT; ) {
+      var first = slice;
+      var count = 0;
+      while (slice < Slices.COUNT && count < MARKS_PER_PASS) {
+        count += counts[slice++];
+      }
+      if (count > 0) {
+        removalMarksOf(first, slice - 1).forEach(visitor);
+      }
+    }
+  }
+
+  private Collection<DeletionMark> removalMarksOf(int minSlice, int maxSlice) {
+    var marks =
+        new TreeMap<DeletionMark, DeletionMark>(
+            Comparator.comparingInt(DeletionMark::slice)
+                .thenComparingLong(DeletionMark::removedAt)
+                .thenComparingInt(DeletionMark::topic));
+    unorderedRemovalMarks(
+        mark -> {
+          if (minSlice <= mark.slice() && mark.slice() <= maxSlice) {
+            marks.merge(mark, mark, HIGHER);
+          }
+        });
+    return marks.values();
+  }
+
+  /** A removal that is partly swept has two marks for a topic. */
+  private void unorderedRemovalMarks(Consumer<DeletionMark> visitor) {
+    scan(Keys.REMOVAL_MARKS, (key, value) -> visitor.accept(RemovalMarks.decode(key, value)));
+    scan(
+        Keys.REMOVALS,
+        (key, value) ->
+            marksOfUnswept(Keys.idOfRemoval(key), Optional.of(Removal.decode(key, value)))
+                .forEach(visitor));
+  }
+
+  /**
+   * @param removal selects the events that it has deleted; empty for those of other deletions
+   */
+  private List<DeletionMark> marksOfUnswept(String id, Optional<Removal> removal) {
     var keys = new Keys(id);
     var head = Head.read(handle, id);
+    var removals = Removal.read(keys, head, handle);
     var marks = new DeletionMarks(id);
     handle.scan(
         Keys.after(keys.event(head.sweptTo())),
         Keys.after(keys.event(head.deletedTo())),
         (key, value) -> {
           var stored = Events.Stored.decode(value);
-          marks.add(marks.topicsOf(stored.event()), stored.offset());
+          if (Removal.deleting(Keys.numberOf(key), removals).equals(removal)) {
+            marks.add(marks.topicsOf(stored.event()), stored.offset());
+          }
           return true;
         });
-    return marks.marks();
+    return marks.marks(removal.map(Removal::at).orElse(0L));
   }
 
   /** The ranges up to {@code end} from which a slice of this group lets no query resume. */

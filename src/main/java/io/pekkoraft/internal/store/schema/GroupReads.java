@@ -6,10 +6,11 @@ import io.pekkoraft.internal.store.EventRequest.ListIds;
 import io.pekkoraft.internal.store.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedRequests.EventPlace;
-import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.FindSharedRemoval;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
+import io.pekkoraft.internal.store.FeedRequests.SweptEvent;
 import io.pekkoraft.internal.store.IdSummary;
 import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SourceBacklog;
@@ -68,7 +69,12 @@ record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
   }
 
   @Override
-  public List<FeedOffset> findDeletions(FindDeletions request) {
+  public List<SweptEvent> findDeletions(FindDeletions request) {
     return DeletionMarks.find(request, handle);
+  }
+
+  @Override
+  public boolean findSharedRemoval(FindSharedRemoval request) {
+    return RemovalMarks.findShared(request, handle);
   }
 }

@@ -30,6 +30,8 @@ import java.util.zip.CRC32C;
  * w slice name ...        its other keys: see {@code ProjectionKeys}
  * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
  * X topic offset slice    the same, in the order in which a projection looks for it
+ * q slice id sequenceNr   a removed entity still has event keys: see {@link Removal}
+ * Q topic removal slice   the offset of the last swept event of that entity
  * a slice age             never stored: see {@link EarlierDeletion}
  * i slice                 the last offset of an imported export: see {@link Imports}
  * i slice set offset      a gap of that export, which ends at the offset
@@ -56,6 +58,8 @@ public final class Keys {
   static final byte[] CEILING = {'c'};
   static final byte[] DELETION_MARKS = {'x'};
   static final byte[] SWEPT_EVENTS = {'X'};
+  static final byte[] REMOVALS = {'q'};
+  static final byte[] REMOVAL_MARKS = {'Q'};
   static final byte[] HOLD_MARKS = {'k'};
   static final byte[] HEADS = {'h'};
   static final byte[] REFUSED_OFFSETS = {'r'};
@@ -92,6 +96,16 @@ public final class Keys {
 
   byte[] holdMark() {
     return key('k', slice, id);
+  }
+
+  byte[] removal(long tombstone) {
+    return numbered('q', tombstone);
+  }
+
+  /** The persistence id in a key of {@link #removal}. */
+  static String idOfRemoval(byte[] key) {
+    var start = ID_START + Short.BYTES;
+    return new String(key, start, key.length - start - Long.BYTES, UTF_8);
   }
 
   byte[] replacementMark() {
@@ -187,8 +201,16 @@ public final class Keys {
   }
 
   static byte[] sweptEvent(int topic, long offset, int slice) {
+    return byTopic(SWEPT_EVENTS, topic, offset, slice);
+  }
+
+  static byte[] removalMark(int topic, long removedAt, int slice) {
+    return byTopic(REMOVAL_MARKS, topic, removedAt, slice);
+  }
+
+  private static byte[] byTopic(byte[] kind, int topic, long offset, int slice) {
     return ByteBuffer.allocate(1 + Integer.BYTES + Long.BYTES + Short.BYTES)
-        .put(SWEPT_EVENTS)
+        .put(kind)
         .putInt(topic)
         .putLong(offset)
         .putShort((short) slice)
@@ -224,7 +246,8 @@ public final class Keys {
 
   /** The slice in a key that has one. */
   public static int sliceOf(byte[] key) {
-    return ByteBuffer.wrap(key).getShort(key[0] == SWEPT_EVENTS[0] ? key.length - Short.BYTES : 1);
+    var isByTopic = key[0] == SWEPT_EVENTS[0] || key[0] == REMOVAL_MARKS[0];
+    return ByteBuffer.wrap(key).getShort(isByTopic ? key.length - Short.BYTES : 1);
   }
 
   static long sequenceNrOfSnapshot(byte[] key) {

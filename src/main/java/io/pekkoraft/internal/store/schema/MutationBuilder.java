@@ -83,9 +83,7 @@ public final class MutationBuilder {
       return List.of();
     }
     Staging.requireFit(atomic.size(), maxBytes);
-    if (lastOffset == floor) {
-      nextOffset(); // A deletion, too, has a place in the order.
-    }
+    anyOffset(); // A deletion, too, has a place in the order.
     return staging == null ? List.of(atomic.build()) : staging.stepsEndingWith(atomic);
   }
 
@@ -123,6 +121,11 @@ public final class MutationBuilder {
   public long nextOffset() {
     lastOffset = Offsets.next(lastOffset, slice);
     return lastOffset;
+  }
+
+  /** An offset of this change. It takes a new one only if the change has none yet. */
+  long anyOffset() {
+    return lastOffset == floor ? nextOffset() : lastOffset;
   }
 
   public long timestampFor(long requested) {

@@ -134,7 +134,7 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
   private static boolean isIndexEntry(byte[] key) {
     return switch (key[0]) {
       case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r', 'j', 'w', 'x', 'y', 'z', 'i', 'o' -> false;
-      case 'a', 'k', 'X' -> false;
+      case 'a', 'k', 'X', 'q', 'Q' -> false;
       default -> {
         if (!Index.hasKind(key[0])) {
           throw new IllegalArgumentException("A key has the unknown kind " + key[0] + ".");

@@ -115,7 +115,10 @@ public final class ExportSource implements RowSource {
       projection(row.projection()).add(row);
     } else if (line instanceof Line.DeletionMark mark) {
       missing.addDeletionMark(
-          mark.slice(), mark.topic(), mark.offset().orElse(DeletionMark.UNKNOWN_OFFSET));
+          mark.slice(),
+          mark.topic(),
+          mark.offset().orElse(DeletionMark.UNKNOWN_OFFSET),
+          mark.offset().isPresent() ? mark.removedAt() : 0);
     } else {
       missing.addRefusedOffset(((Line.RefusedOffset) line).offset());
     }

@@ -46,7 +46,8 @@ final class MissingHistory {
   private static final String ANY_SLICE = "any";
 
   /**
-   * A set of (slice, hash of the topic, offset), and of ({@link #ANY_SLICE}, hash of the topic).
+   * A set of (slice, hash of the topic, offset, offset of the removal), and of ({@link #ANY_SLICE},
+   * hash of the topic).
    */
   private final DiskTables.Table deletionMarks;
 
@@ -62,15 +63,24 @@ final class MissingHistory {
     this.refusedOffsets = scan.table("refused-offsets");
   }
 
-  void addDeletionMark(long slice, long topic, long offset) {
+  /**
+   * @param removedAt see {@link DeletionMark#removedAt}
+   */
+  void addDeletionMark(long slice, long topic, long offset, long removedAt) {
     CopyFailures.require(offset > 0, "The offset of a deletion mark must be positive.");
+    CopyFailures.require(
+        removedAt == 0 || removedAt > offset,
+        "The `removedAt` of a mark must follow its `offset`.");
     CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
-    deletionMarks.put(DiskTables.key("", slice, topic, offset), PRESENT);
-    deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
+    deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
+    // After an edit, all projections start anew, so a removal is no gap that a topic could inherit.
+    if (removedAt == 0) {
+      deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
+    }
   }
 
   private void addMarkWithoutOffset(long slice, long topic) {
-    addDeletionMark(slice, topic, DeletionMark.UNKNOWN_OFFSET);
+    addDeletionMark(slice, topic, DeletionMark.UNKNOWN_OFFSET, /* removedAt= */ 0);
   }
 
   void addRefusedOffset(long offset) {
@@ -171,7 +181,10 @@ final class MissingHistory {
         .map(
             key ->
                 new DeletionMark(
-                    slice, (int) DiskTables.numberOf(key, 1), DiskTables.numberOf(key, 2)))
+                    slice,
+                    (int) DiskTables.numberOf(key, 1),
+                    DiskTables.numberOf(key, 2),
+                    DiskTables.numberOf(key, 3)))
         .toList();
   }
 

@@ -95,7 +95,7 @@ final class ProjectionLines {
         skip.reason() != null && skip.timestamp() != null,
         "The line needs a `reason` and a `timestamp`.");
     var at = skip.timestamp().toEpochMilli();
-    skips.add(new Skip(skip.key(), skip.offset(), skip.reason(), skip.cause(), at));
+    skips.add(new Skip(skip.key(), skip.offset(), skip.reason(), skip.cause(), at, skip.event()));
   }
 
   void add(Line.Row row) {
@@ -161,7 +161,7 @@ final class ProjectionLines {
                 instances,
                 List.copyOf(offsets.values()),
                 Skips.NONE.plusUnlisted(line.unlistedSkips()),
-                new Gap(line.gapAcceptedTo(), line.missedEvents()),
+                gap(),
                 line.formerSources(),
                 Optional.empty())));
     for (var skip : skips) {
@@ -180,6 +180,14 @@ final class ProjectionLines {
       }
       commit(target, generation, changes);
     }
+  }
+
+  private Gap gap() {
+    var gap = new Gap(line.gapAcceptedTo(), line.missedEvents());
+    for (var start : line.sourceStarts()) {
+      gap = gap.withStart(new Gap.Start(start.source(), start.after()));
+    }
+    return gap;
   }
 
   /** Only the application can compute the index keys of an edited row, which a backfill does. */

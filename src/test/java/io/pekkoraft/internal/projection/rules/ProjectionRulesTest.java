@@ -24,8 +24,8 @@ import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
-import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.store.schema.Topic;
@@ -307,6 +307,6 @@ class ProjectionRulesTest {
   }
 
   private static FindDeletions fromBeginning(List<Feed> feeds) {
-    return new FindDeletions(0, feeds.stream().map(it -> new FeedOffset(it, 0)).toList(), false);
+    return new FindDeletions(0, feeds.stream().map(it -> new NeededEvents(it, 0)).toList(), false);
   }
 }

@@ -25,6 +25,7 @@ class IntakeTest {
           new SourceOrder(SourceOrder.Guarantee.EXACTLY_ONCE),
           null,
           null,
+          null,
           null);
 
   private Offset deliver(long offset, long event) {

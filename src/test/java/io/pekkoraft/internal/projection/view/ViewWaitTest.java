@@ -363,7 +363,13 @@ class ViewWaitTest implements TestClient {
   }
 
   private CompletableFuture<?> admit(String key, Feed feed) {
-    var admitted = new Gaps(stored, generation).admit(state(), key, feed, /* accepts= */ false);
+    var admitted =
+        new Gaps(stored, generation)
+            .admit(
+                state(),
+                key,
+                feed,
+                new Gaps.Beginning(/* isFromScratch= */ true, /* acceptsGap= */ false));
     settle();
     return admitted.toCompletableFuture();
   }

@@ -9,6 +9,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.Gap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
@@ -59,11 +60,12 @@ import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.FeedRequests;
 import io.pekkoraft.internal.store.FeedRequests.EventPlace;
-import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
+import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
 import io.pekkoraft.internal.store.FeedSubscription;
 import io.pekkoraft.internal.store.FeedSubscription.Update;
 import io.pekkoraft.internal.store.GroupProgress;
@@ -205,6 +207,7 @@ class RequestFormatTest {
             List.of(TestRows.put("a", "1", "x"), TestRows.put("b", "2", "y"), TestRows.delete("c")),
             new Reservation(2, 3, 4, 5),
             0);
+    var tag = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
     var indexed = new IndexedRow("a", 6, List.of(TestRows.utf8("z")));
     Stream.<EventRequest<?>>of(
             TestRows.register("v", TestRows.INDEXES),
@@ -220,8 +223,12 @@ class RequestFormatTest {
             new ReadProjection("v", Optional.of("k"), true),
             new ListProjections(1, false),
             new FindDeletions(
-                1, List.of(new FeedOffset(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 2)), true),
+                1, List.of(new NeededEvents(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 2)), true),
             new ChangeRebuild("v", 1, ChangeRebuild.Step.BEGIN),
+            new FeedRequests.FindSharedRemoval(1, tag, List.of(tag), 2, 3),
+            new ProjectionRequests.FixStart("v", 0, new Gap.Start(tag, 4), 5),
+            new ProjectionRequests.RecordRejection("v", 0, new Gap.Rejection("k", tag)),
+            new ProjectionRequests.ListUnswept(1),
             new ProjectionRequests.RecordGap("v", 1, true),
             new ProjectionRequests.ChangeConsent(
                 "v", 1, ProjectionRequests.ChangeConsent.Step.GIVE),

@@ -85,6 +85,7 @@ class LiveQueriesTest {
           readers.openForProjection(
               FeedQuery.resuming(feed, 0, true),
               /* isListed= */ true,
+              Map.of(),
               () -> CompletableFuture.completedStage(gaps++)));
     }
   }

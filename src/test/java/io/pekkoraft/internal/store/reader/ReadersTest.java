@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.Slow;
+import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Watch;
@@ -20,6 +21,7 @@ import io.pekkoraft.internal.store.writer.ScriptedStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -163,6 +165,27 @@ class ReadersTest {
       assertThat(rest(readers.open(FeedQuery.resuming(feeds, expected.get(99).offset(), false))))
           .isEqualTo(expected.subList(100, expected.size()));
     }
+  }
+
+  @Test
+  @DisplayName("a projection that ignores removed entities reads no page from before their removal")
+  void ignoredRemovals() {
+    useGroups(1);
+    store.write(append("A|1", 1, 1));
+    var requests = new ArrayList<EventRequest<?>>();
+    store.beforeEachRequest(requests::add);
+
+    next(
+        readers.openForProjection(
+            FeedQuery.resuming(TAG, 0, true),
+            true,
+            Map.of(TAG, 7L),
+            () -> new CompletableFuture<>()));
+
+    assertThat(requests.stream().filter(it -> !(it instanceof Watch watch && watch.waits())))
+        .satisfiesExactly(
+            first -> assertThat(first).isEqualTo(Watch.end(0)),
+            second -> assertThat(second).hasFieldOrPropertyWithValue("removedTo", 7L));
   }
 
   private void writeToRandomGroups(int events) {

@@ -130,7 +130,7 @@ class RegroupingTest {
 
     IDS.forEach(id -> regrouped.execute(new Purge(id)));
     assertThat(regrouped.all())
-        .allSatisfy(group -> assertThat(keyKinds(group)).matches("X*cfl*m+nx*"));
+        .allSatisfy(group -> assertThat(keyKinds(group)).matches("Q*X*cfl*m+nx*"));
   }
 
   @Test

@@ -69,7 +69,8 @@ class RepairRulesTest {
         inventory().highest(),
         Optional.of(inventory().version()),
         false,
-        inventory().repairedAt());
+        inventory().repairedAt(),
+        /* isRemoval= */ false);
   }
 
   private Prune dropSnapshots(long to, Optional<Long> kept) {
@@ -271,7 +272,7 @@ class RepairRulesTest {
     assertRefused(
         new ReplaceEvent(ID, 1, payload(2).sha256(), payload(3), true, 1, Optional.empty(), 0),
         "after it was read");
-    assertRefused(new DeleteEntity(ID, 1, Optional.empty(), true, 0), "after it was read");
+    assertRefused(new DeleteEntity(ID, 1, Optional.empty(), true, 0, false), "after it was read");
     assertRefused(new DeleteSnapshots(ID, SnapshotCriteria.ALL, 0), "after it was read");
     assertRefused(new DeleteState(ID, 2, 6, 0), "after it was read");
     assertRefused(new Prune(ID, Optional.empty(), Optional.of(1L), 2, 0), "meanwhile");

@@ -36,8 +36,8 @@ import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.SnapshotCriteria;
@@ -456,7 +456,7 @@ class ExportSourceTest {
               app.ask(
                   new FindDeletions(
                       0,
-                      List.of(new FeedOffset(new Feed(Feed.Kind.EVENTS_BY_TYPE, "Z"), 0)),
+                      List.of(new NeededEvents(new Feed(Feed.Kind.EVENTS_BY_TYPE, "Z"), 0)),
                       false)))
           .isNotEmpty();
       assertThat(Files.readString(directory.resolve("result.jsonl")))

@@ -11,11 +11,13 @@ import io.pekkoraft.internal.store.reader.FeedReader;
 import io.pekkoraft.internal.store.reader.Readers;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.persistence.query.Offset;
@@ -136,7 +138,7 @@ record FeedEntries(
     var reader =
         hasHeld
             ? readers.openForProjection(
-                query, isListed, () -> CompletableFuture.completedStage(query))
+                query, isListed, Map.of(), () -> CompletableFuture.completedStage(query))
             : readers.open(query, isListed);
     return chunks(reader, chunk -> {});
   }
@@ -144,8 +146,16 @@ record FeedEntries(
   private Source<List<Entry>, NotUsed> observedChunks(
       FeedQuery query, long start, QueryObserver observer) {
     var followed = query.isLive() ? observer.follows(query) : query;
-    var reader = readers.openForProjection(followed, isListed, () -> observer.reachesGap(start));
-    return chunks(reader, query.isLive() ? observer::hasRead : chunk -> {});
+    Consumer<List<Entry>> onRead = query.isLive() ? observer::hasRead : chunk -> {};
+    Supplier<CompletionStage<?>> onGap = () -> observer.reachesGap(start);
+    return Source.completionStage(observer.removedTo(query.feeds()))
+        .flatMapConcat(
+            removedTo ->
+                Source.fromMaterializer(
+                    (materializer, attributes) ->
+                        chunks(
+                            readers.openForProjection(followed, isListed, removedTo, onGap),
+                            onRead)));
   }
 
   /** The reader is opened when the stream runs, because a source may run many times or never. */

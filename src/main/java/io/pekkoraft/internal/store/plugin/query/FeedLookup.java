@@ -7,7 +7,9 @@ import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.SequenceRange;
+import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.plugin.PluginStore;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,7 +33,14 @@ public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
 
   /** The entry with an offset; empty if it is deleted, or a state that was written again. */
   public CompletionStage<Optional<Entry>> at(long offset) {
-    var layout = PluginStore.get(system).client().layout();
+    var store = PluginStore.get(system);
+    return at(offset, feeds, store.client(), store.timeout());
+  }
+
+  /** Like {@link #at(long)}, for a caller without an actor system. */
+  public static CompletionStage<Optional<Entry>> at(
+      long offset, List<Feed> feeds, EventClient client, Duration timeout) {
+    var layout = client.layout();
     var found = new ArrayList<CompletionStage<Optional<Entry>>>();
     for (var feed : feeds) {
       for (var group : layout.numbersOfSlices(feed.minSlice(), feed.maxSlice())) {
@@ -39,22 +48,21 @@ public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
           var slice = layout.firstSliceOf(group);
           var request =
               new Fetch(slice, feed, SequenceRange.ALL, 0, offset - 1, offset, FeedPage.MAX_BYTES);
-          found.add(fetch(request));
+          found.add(fetch(request, client, timeout));
         }
       }
     }
     return earliest(found);
   }
 
-  private CompletionStage<Optional<Entry>> fetch(Fetch request) {
-    var store = PluginStore.get(system);
-    return store
-        .client()
-        .ask(request, store.timeout())
+  private static CompletionStage<Optional<Entry>> fetch(
+      Fetch request, EventClient client, Duration timeout) {
+    return client
+        .ask(request, timeout)
         .thenCompose(
             page ->
                 page.entries().isEmpty() && page.nextBytes() > 0
-                    ? fetch(request.next(page).orElseThrow())
+                    ? fetch(request.next(page).orElseThrow(), client, timeout)
                     : CompletableFuture.completedStage(page.entries().stream().findFirst()));
   }
 

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.plugin.query.Feeds.Element;
 import io.pekkoraft.internal.store.reader.FeedQuery;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.FlowShape;
@@ -35,6 +36,12 @@ public interface QueryObserver extends Attributes.Attribute {
    * query waits for the answer, and leaves all other entries out.
    */
   CompletionStage<List<Share>> sharesOf(List<Feed> feeds);
+
+  /**
+   * For each feed, the offset up to which the reader ignores removed entities. The query reads
+   * nothing until it has the answer.
+   */
+  CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 
   /**
    * Called when events that a query has yet to read were swept. The query goes on when the stage

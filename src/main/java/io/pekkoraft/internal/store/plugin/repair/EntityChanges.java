@@ -87,7 +87,12 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
     return ask(new Inspect(namespace.qualify(id)));
   }
 
-  /** Deletes whatever the entity has now, and returns whether it existed. */
+  /**
+   * Deletes whatever the entity has now, and returns whether it existed.
+   *
+   * @param keepsState true for Pekko's cleanup of events and snapshots, which leaves a gap for new
+   *     projections. Otherwise they ignore the entity
+   */
   public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
     return deleteEntity(id, keepsState, 1);
   }
@@ -101,7 +106,8 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
             entity ->
                 !entity.summary().exists()
                     ? completedStage(attempt > 1)
-                    : tryToDelete(entity, Optional.empty(), keepsState)
+                    : tryToDelete(
+                            entity, Optional.empty(), keepsState, /* isRemoval= */ !keepsState)
                         .thenCompose(
                             isDone ->
                                 isDone
@@ -111,9 +117,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
 
   /** Returns false if the entity was written meanwhile. */
   public CompletionStage<Boolean> tryToDelete(
-      Inventory entity, Optional<String> version, boolean keepsState) {
+      Inventory entity, Optional<String> version, boolean keepsState, boolean isRemoval) {
     var request =
-        new DeleteEntity(entity.id(), entity.highest(), version, keepsState, entity.repairedAt());
+        new DeleteEntity(
+            entity.id(), entity.highest(), version, keepsState, entity.repairedAt(), isRemoval);
     return tryToWrite(
         keepsState ? "delete all events and snapshots" : "delete the entity", request);
   }
