@@ -8,7 +8,11 @@ import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Repairs;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.EntityReader;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.ops.erasure.ClusterErasure;
 import io.pekkoraft.internal.ops.repair.Cleanup;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
@@ -23,6 +27,9 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -212,16 +219,17 @@ sealed interface Step {
         history.deletedSecrets().forEach(secret -> deleted.put(secret, history.entity()));
         history.replacedRemarks().forEach(remark -> deleted.put(remark.strip(), history.entity()));
       }
+      var isErased = new AtomicBoolean();
       run.underLoad(
-          clients ->
-              run.nodes()
-                  .ask(
-                      node -> {
-                        var erased = RaftStore.get(node).erase();
-                        clients.awaitProgress();
-                        run.resumeTrails();
-                        return await(erased);
-                      }));
+          clients -> isErased.set(run.nodes().ask(node -> tryToErase(run, clients, node))));
+      if (!isErased.get()) {
+        run.checks().all(); // The views have caught up, so the force makes them miss nothing.
+        var forced =
+            new ErasureRequest(UUID.randomUUID(), Optional.empty(), Optional.empty(), true);
+        run.nodes()
+            .ask(
+                node -> await(erasureOf(node).erase(forced, Duration.ofMinutes(1), Runnable::run)));
+      }
       for (var secret : deleted.keySet()) {
         assertThat(run.checks().filesWith(secret))
             .as("files with the erased %s of %s", secret, deleted.get(secret))
@@ -232,6 +240,29 @@ sealed interface Step {
       assertThat(run.checks().filesWith(control.current().state().secret()))
           .as("files with a payload that is not deleted")
           .isNotEmpty();
+    }
+
+    /** Returns false if the erasure waits because the view has skipped a deleted event. */
+    private static boolean tryToErase(Run run, Clients clients, ActorSystem<?> node)
+        throws Exception {
+      var request = ErasureRequest.ofAll();
+      await(erasureOf(node).begin(request));
+      clients.awaitProgress();
+      run.resumeTrails();
+      Predicate<ErasureReport> hasSkipped =
+          report ->
+              report.erasing().stream()
+                  .anyMatch(it -> it.progress().detail().contains("has skipped"));
+      var report =
+          awaitValue(
+              () -> await(erasureOf(node).progress(request)),
+              it -> it.erasing().isEmpty() || hasSkipped.test(it));
+      Nodes.retryUnless(report.remaining().isEmpty() || hasSkipped.test(report), report);
+      return report.remaining().isEmpty();
+    }
+
+    private static ClusterErasure erasureOf(ActorSystem<?> node) {
+      return Node.get(node).maintenance().erasure();
     }
   }
 

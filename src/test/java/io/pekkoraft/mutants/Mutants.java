@@ -57,6 +57,7 @@ final class Mutants {
             JournalMutants.all(),
             LocalReadMutants.all(),
             DeletionMutants.all(),
+            RemovalMutants.all(),
             UpkeepMutants.all(),
             RecoveryMutants.all(),
             MoveMutants.all(),

@@ -85,6 +85,9 @@ public final class RaftStore implements Extension {
    * of that time, and the nodes log which ones those are. {@link StoredEntities#erase} waits only
    * for the events of one entity.
    *
+   * <p>If a view has skipped or missed a deleted event, the call waits without a limit for a
+   * rebuild of that view, and the nodes log why. So give the result a timeout.
+   *
    * @return completes when all nodes have erased what was deleted before this call, which may take
    *     as long as rewriting their data. Fails with an {@link IllegalStateException} that names the
    *     nodes that are down or can't erase; the others have erased then. Cancelling it ends the

@@ -29,7 +29,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Removes all deleted payloads from the files of all nodes now. With an ID, it first deletes"
           + " that entity.",
-      "It waits for the projections that have yet to process the deleted events.",
+      "It waits for the projections that have yet to process the deleted events, and for the views"
+          + " that may have skipped or missed them.",
       "Names the nodes that are still to do it; the exit code is then 1."
     })
 final class EraseCommand extends EntityCommands.InNamespace {
@@ -47,7 +48,8 @@ final class EraseCommand extends EntityCommands.InNamespace {
 
   @Option(
       names = "--force",
-      description = "Does not wait for projections, which then stay incomplete.")
+      description =
+          "Does not wait for projections, which then stay incomplete and may keep their rows.")
   private boolean force;
 
   @Mixin private Confirmation confirmation;
@@ -123,6 +125,7 @@ final class EraseCommand extends EntityCommands.InNamespace {
         remaining.isEmpty()
             ? "All nodes have erased the deleted payloads. Earlier backups and the archive keep"
                 + " them."
+                + (force ? " Views were not checked, and may still have rows of the data." : "")
             : "Still to erase: "
                 + String.join(", ", remaining)
                 + ". A running node does so by itself; repeat this command to be sure.");

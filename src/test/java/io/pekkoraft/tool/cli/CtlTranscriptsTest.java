@@ -20,11 +20,14 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
+import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.StateRecord;
@@ -221,6 +224,18 @@ class CtlTranscriptsTest {
           .step(
               "the view visits has an instance for the tag carts that no node runs",
               this::registerVisits)
+          .step(
+              "the view late starts after retention has deleted an event",
+              () -> {
+                store(new DeleteEvents("Cart|1", 1));
+                store(new Sweep("Cart|1", Optional.of(Holds.EXPIRED)));
+                run(
+                    RaftProjection.exactlyOnce(
+                        ProjectionId.of("late", "all"),
+                        addedItems(),
+                        View.of("late", Stock.class),
+                        (rows, envelope) -> {}));
+              })
           .step(
               "a customer adds caviar at $OFFSET",
               () -> {

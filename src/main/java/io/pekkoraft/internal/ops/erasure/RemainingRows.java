@@ -1,0 +1,193 @@
+package io.pekkoraft.internal.ops.erasure;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PersistenceIds;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.projection.state.Omissions;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SourceStarts;
+import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Position;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.plugin.query.FeedLookup;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Finds a view that may still have the rows of deleted entities, although its offsets have passed
+ * their events. For example, a customer's last event makes the handler delete 800 rows. If the
+ * handler fails on it and the event is skipped, nothing holds the deletion back, and all rows stay.
+ *
+ * <p>An accepted gap is no reason. Such a view lacks the first events of some entities, but gets
+ * their last ones. Projections without a view are not checked, because the store neither has their
+ * results nor can rebuild them.
+ *
+ * <p>Call it only after the deleted events are swept, so that no view can still skip or miss one.
+ */
+final class RemainingRows {
+  private final Optional<String> entity;
+  private final Duration timeout;
+
+  /** The skips whose events still existed at an earlier check. Later deletions don't count. */
+  private final Set<Skip> ofStoredEvents = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param entity the qualified id whose rows count; empty for those of all deleted events
+   */
+  RemainingRows(Optional<String> entity, Duration timeout) {
+    this.entity = entity;
+    this.timeout = timeout;
+  }
+
+  /** Returns the reason and its remedies as sentences; empty if no view can have such rows. */
+  CompletionStage<Optional<String>> find(EventClient client, List<ProjectionState> projections) {
+    var generations =
+        projections.stream()
+            .flatMap(it -> it.live().stream())
+            .filter(it -> it.view().isPresent() && mayRead(it))
+            .toList();
+    return firstOf(
+        generations,
+        generation ->
+            reasonOf(new StoredProjection(generation.name(), client, timeout), generation)
+                .thenApply(reason -> reason.map(it -> describe(generation, it))));
+  }
+
+  private boolean mayRead(ProjectionState generation) {
+    return Stream.concat(
+            Positions.of(generation).stream(), Positions.ofGivenUp(generation).stream())
+        .anyMatch(this::mayRead);
+  }
+
+  private boolean mayRead(Position position) {
+    return entity.map(id -> mayHave(position.feed(), id)).orElse(true);
+  }
+
+  /** The tags of a swept event are unknown. */
+  private static boolean mayHave(Feed feed, String id) {
+    return Namespace.of(feed.name()).contains(id)
+        && (!feed.isBySlices()
+            || Namespace.local(feed.name()).equals(PersistenceIds.typeOf(Namespace.local(id))));
+  }
+
+  private CompletionStage<Optional<String>> reasonOf(
+      StoredProjection view, ProjectionState generation) {
+    var known = Omissions.ofAnyEntity(generation).or(() -> partialTableOf(generation));
+    if (known.isPresent()) {
+      return completedStage(known);
+    }
+    var gaps = new Gaps(view, generation.header().generation());
+    var retired = Positions.ofGivenUp(generation).stream().filter(this::mayRead).toList();
+    List<Supplier<CompletionStage<Optional<String>>>> checks =
+        List.of(
+            // A view that is paused has not stored its gap yet.
+            () -> reasonIf(gaps.lacksSweptEvents(generation), "has missed deleted events"),
+            () ->
+                reasonIf(
+                    gaps.anySwept(SourceStarts.neededAfter(generation, retired)),
+                    "has a retired instance that has not processed the deleted events"),
+            () -> skipOfDeletedEvent(view, generation));
+    return firstOf(checks, Supplier::get);
+  }
+
+  private static CompletionStage<Optional<String>> reasonIf(
+      CompletionStage<Boolean> condition, String reason) {
+    return condition.thenApply(holds -> Optional.of(reason).filter(it -> holds));
+  }
+
+  /** A release that does not declare a table can't delete rows from it. */
+  private static Optional<String> partialTableOf(ProjectionState generation) {
+    return generation.view().orElseThrow().tables().stream()
+        .filter(table -> table.lacksEvents() && table.rows() > 0)
+        .findFirst()
+        .map(
+            table ->
+                "has run releases with and without its "
+                    + (table.name().isEmpty() ? "unnamed table" : "table " + table.name()));
+  }
+
+  private CompletionStage<Optional<String>> skipOfDeletedEvent(
+      StoredProjection view, ProjectionState generation) {
+    if (generation.skips().count() == 0) {
+      return completedStage(Optional.empty());
+    }
+    var sources = Positions.sourcesOf(generation);
+    return view.read(new ReadSkips(view.name(), generation.header().generation()))
+        .thenCompose(
+            skips ->
+                firstOf(
+                    skips.stream().filter(this::mayCount).toList(),
+                    skip ->
+                        isDeleted(skip, sources, view.client())
+                            .thenApply(
+                                isDeleted -> Optional.of(describe(skip)).filter(it -> isDeleted))));
+  }
+
+  private boolean mayCount(Skip skip) {
+    return entity.map(skip::mayBeOf).orElse(true) && !ofStoredEvents.contains(skip);
+  }
+
+  /** A deleted state has a tombstone. A state that is not found was only written again. */
+  private CompletionStage<Boolean> isDeleted(Skip skip, List<Feed> sources, EventClient client) {
+    if (skip.number().filter(offset -> offset > 0).isEmpty()) {
+      return completedStage(true); // The application has its own type of offsets.
+    }
+    return FeedLookup.at(Offsets.ofWhole(skip.number().get()), sources, client, timeout)
+        .thenApply(
+            entry -> {
+              var isDeleted =
+                  entry
+                      .map(it -> it.payload().isEmpty())
+                      .orElse(!sources.stream().allMatch(Feed::isOfStates));
+              if (!isDeleted) {
+                ofStoredEvents.add(skip);
+              }
+              return isDeleted;
+            });
+  }
+
+  private static String describe(Skip skip) {
+    return PrintableText.line(
+        skip.event()
+            .map(it -> "has skipped event " + it.number() + " of " + it.persistenceId())
+            .orElse("has skipped the deleted event at offset " + skip.offset()));
+  }
+
+  private static String describe(ProjectionState generation, String reason) {
+    var name = generation.name();
+    return (generation.header().isOfRebuild() ? "The rebuild of view " : "View ")
+        + name
+        + " may still have rows of deleted data, because it "
+        + reason
+        + (generation.rebuilding().isPresent()
+            ? ". The erasure waits for the end of its rebuild."
+            : ". Remove the cause, and run `pekko-raft ctl rebuild " + name + "`.")
+        + " Or delete the rows with `pekko-raft ctl delete-row`, and then repeat the erasure with"
+        + " --force.";
+  }
+
+  /** Checks one item at a time, up to the first result. */
+  private static <T> CompletionStage<Optional<String>> firstOf(
+      List<T> items, Function<T, CompletionStage<Optional<String>>> check) {
+    CompletionStage<Optional<String>> found = completedStage(Optional.empty());
+    for (var item : items) {
+      found = found.thenCompose(it -> it.isPresent() ? completedStage(it) : check.apply(item));
+    }
+    return found;
+  }
+}

@@ -1,0 +1,193 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in what views have of entities that are deleted or erased. */
+final class RemovalMutants {
+  private static final String WHOLE =
+      "own: a view has all of a removed entity or nothing, or says that it is incomplete";
+  private static final String HONEST = "own: a view is called incomplete only with a cause";
+  private static final String PARTIAL = "own: no reader gets a view with a rejected instance";
+  private static final String ERASED =
+      "own: after an erasure, no table has a row that the handler would have deleted";
+  private static final String GAPS = "internal/projection/view/Gaps.java";
+  private static final String REJECTIONS = "internal/projection/rules/RejectionRules.java";
+  private static final String ROWS = "internal/ops/erasure/RemainingRows.java";
+
+  private RemovalMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "removal: a new view gets the events that wait for another",
+            WHOLE,
+            Story.REMOVALS,
+            edit("internal/store/schema/FeedScan.java", "|| isOfIgnoredEntity(reference)", "")),
+        mutant(
+            "removal: a view ignores an entity that is removed after its start",
+            WHOLE,
+            Story.REMOVALS,
+            edit(
+                "internal/store/schema/FeedScan.java",
+                "removal.at() <= request.removedTo()",
+                "true")),
+        mutant(
+            "removal: a new view gets what retention had deleted of the entity",
+            WHOLE,
+            Story.REMOVALS,
+            edit("internal/store/schema/FeedScan.java", "Removal.following(", "Removal.deleting(")),
+        mutant(
+            "removal: it covers up what retention had deleted",
+            WHOLE,
+            Story.REMOVALS,
+            edit("internal/store/schema/Removal.java", "sequenceNr > it.after", "true")),
+        mutant(
+            "removal: a cleanup counts as one",
+            WHOLE,
+            Story.REMOVALS,
+            edit("internal/store/schema/Deletion.java", "request.isRemoval()", "true")),
+        mutant(
+            "removal: it is a gap for each new view",
+            HONEST,
+            Story.REMOVALS,
+            edit("internal/store/schema/Deletion.java", "request.isRemoval()", "false")),
+        mutant(
+            "removal: a forced sweep leaves no trace",
+            WHOLE,
+            Story.REMOVALS,
+            edit("internal/store/schema/Deletion.java", "change.addAll(marks.build());", "")),
+        mutant(
+            "removal: an accepted gap covers a later one",
+            WHOLE,
+            Story.SOURCE_STARTS,
+            edit(
+                "internal/store/FeedRequests.java",
+                "event.offset > after &&",
+                "event.offset > lowestGap() &&")),
+        mutant(
+            "removal: a new view reads its first page from a deposed leader",
+            WHOLE,
+            Story.READERS,
+            edit(
+                "internal/store/reader/Cursor.java",
+                "|| rest.after() < reader.removedTo(feed)",
+                "")),
+        mutant(
+            "removal: the query of a rebuild does not learn its start",
+            WHOLE,
+            Story.REBUILD_AFTER_REMOVALS,
+            edit("internal/store/reader/FeedReader.java", "removedTo.getOrDefault(feed, 0L)", "0")),
+        mutant(
+            "removal: a late request moves the start",
+            WHOLE,
+            Story.SOURCE_STARTS,
+            edit(
+                "internal/projection/rules/GapRules.java",
+                "SourceStarts.of(state, source) != SourceStarts.PENDING",
+                "false")),
+        mutant(
+            "removal: a source that was read without a start gets one",
+            WHOLE,
+            Story.SOURCE_STARTS,
+            edit(
+                "internal/projection/state/SourceStarts.java",
+                "isUnread(state, feed) ?",
+                "true ?")),
+        mutant(
+            "removal: the successor of another projection ignores it",
+            WHOLE,
+            Story.SOURCE_STARTS,
+            edit(GAPS, "removedTo = SourceStarts.BEGINNING;", "")),
+        mutant(
+            "removal: a view has one tag of an entity, and ignores its other",
+            WHOLE,
+            Story.SOURCE_STARTS,
+            edit(GAPS, "!isShared.contains(true)", "true")),
+        mutant(
+            "removal: two tags both count as the first",
+            WHOLE,
+            Story.SOURCE_STARTS,
+            edit(
+                "internal/projection/rules/GapRules.java",
+                "SourceStarts.firstOfOtherTags(state, source) != request.basedOn()",
+                "false")),
+        mutant(
+            "rejection: a reader gets the rows of the other instances",
+            PARTIAL,
+            Story.SOURCE_STARTS,
+            edit(REJECTIONS, "if (!rejections.isEmpty())", "if (false)")),
+        mutant(
+            "rejection: it outlasts the beginning of an instance",
+            HONEST,
+            Story.SOURCE_STARTS,
+            edit(
+                "internal/projection/rules/RegistrationRules.java",
+                "rejections.applyTo(change);",
+                "")),
+        mutant(
+            "rejection: a late request brings it back",
+            HONEST,
+            Story.SOURCE_STARTS,
+            edit(REJECTIONS, "|| hasBegun", "")),
+        mutant(
+            "erasure of rows: a skipped event counts as processed",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(ROWS, "generation.skips().count() == 0", "true")),
+        mutant(
+            "erasure of rows: a rebuild is not checked",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(ROWS, "it.live().stream()", "List.of(it).stream()")),
+        mutant(
+            "erasure of rows: a gap counts only once it is stored",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(ROWS, "gaps.lacksSweptEvents(generation)", "completedStage(false)")),
+        mutant(
+            "erasure of rows: a retired instance counts as caught up",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(ROWS, "filter(this::mayRead).toList()", "limit(0).toList()")),
+        mutant(
+            "erasure of rows: a moved offset counts as processed",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(
+                "internal/projection/state/Omissions.java",
+                "generation.skips().isMoved()",
+                "false")),
+        mutant(
+            "erasure of rows: unlisted skips count as processed",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(
+                "internal/projection/state/Omissions.java",
+                "generation.skips().hasUnlisted()",
+                "false")),
+        mutant(
+            "erasure of rows: each release is taken to know all tables",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(ROWS, "table.lacksEvents() &&", "false &&")),
+        mutant(
+            "erasure of rows: a skip without an id concerns no entity",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(
+                "internal/projection/state/Skip.java",
+                "Offsets.sliceOf(it) == Slices.sliceOf(persistenceId)",
+                "false")),
+        mutant(
+            "erasure of rows: it begins before the old rows are swept",
+            ERASED,
+            Story.ERASURE_WAITS,
+            edit(
+                "internal/ops/erasure/ProjectionWait.java",
+                ": ofOldRows(client)",
+                ": completedStage(found)")));
+  }
+}
