@@ -25,6 +25,7 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.Sha256;
 import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
+import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.client.StoredEvent;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.replica.StoreDamage;
@@ -405,6 +406,8 @@ class StoredFormatsTest {
       app.deposit("kept", 5);
       app.deposit("deleted", 9);
       writeRepairsAndViews(app);
+      // This leaves a gap for a rebuild. In the data of 0.3.0, the deletion of the entity does.
+      await(Node.get(app.system).client().ask(new DeleteEvents("Account|deleted", 1), TIMEOUT));
       await(RaftStore.get(app.system).storedEntities().delete("Account|deleted"));
       // With several groups, the sweep would follow only after a second.
       await(Node.get(app.system).client().sweep("Account|deleted", /* expiredTo= */ 0, TIMEOUT));

@@ -467,6 +467,8 @@ class ExportSourceTest {
           () -> app.ask(new ReadProjection("texts", Optional.empty(), false)).instances(),
           instances -> !instances.isEmpty());
       await(app.projections.rebuild("texts", true));
+      // The view can't be read while its rejected generation is served.
+      awaitValue(() -> await(app.projections.status("texts")).rebuild(), Optional::isEmpty);
       app.awaitRow("texts", "note", "A.BC");
     }
   }
