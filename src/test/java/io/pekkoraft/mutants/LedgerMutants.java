@@ -80,9 +80,9 @@ final class LedgerMutants {
             CURRENT,
             Story.LEDGERS,
             edit(
-                "internal/projection/view/ViewWait.java",
-                "return behind.isEmpty();",
-                "return true;")),
+                "internal/projection/state/WaitGoal.java",
+                "it.processedTo() < Source",
+                "false && 0 < Source")),
         mutant(
             "ledger: a lag is 0 while events wait",
             CURRENT,

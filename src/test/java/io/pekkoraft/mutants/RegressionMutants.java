@@ -125,9 +125,9 @@ final class RegressionMutants {
             "own: a read that has waited sees its write",
             Story.VIEW_WAITS,
             edit(
-                "internal/projection/view/WaitGoal.java",
-                ": isSweptMeanwhile(stored, state);",
-                ": completedStage(false);")),
+                "internal/projection/view/ViewWait.java",
+                "!now.hasSweptEvents() &&",
+                "!event.place().orElseThrow().hasSweptEvents() &&")),
         mutant(
             "slices count as new if their former owner has not committed",
             "own: a change of the number of instances needs no operator",

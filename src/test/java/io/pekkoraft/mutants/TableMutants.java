@@ -59,8 +59,8 @@ final class TableMutants {
             Story.LARGE_CHANGES,
             edit(
                 "internal/projection/rules/LargeChangeRules.java",
-                "!(read instanceof WatchProjection) && isUnfinishedIn(generation)",
-                "false")),
+                "return isUnfinishedIn(generation);",
+                "return false;")),
         mutant(
             "view: a page has parts from before and after a large change",
             WHOLE,

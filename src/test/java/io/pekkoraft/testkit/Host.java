@@ -190,7 +190,7 @@ final class Host {
             (system, setup) -> new ClusterPlacement(system, setup, cluster, Optional.of(volume)),
             () -> new ObservedReplica(hosts.commitOracle()),
             /* cores= */ 2,
-            READER_BYTES,
+            hosts.hasFullPages() ? Long.MAX_VALUE : READER_BYTES,
             /* isReal= */ false));
   }
 

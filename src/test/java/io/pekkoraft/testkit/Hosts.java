@@ -52,6 +52,7 @@ final class Hosts {
   private final Map<String, Host> lastLeaders = new HashMap<>();
   private final Map<String, Term> lastTerms = new HashMap<>();
   private Runnable tableListener = () -> {};
+  private boolean hasFullPages;
   private Config settings = SETTINGS;
   private final List<Host> all = new ArrayList<>();
   private PlacementTable table = PlacementTable.create("");
@@ -142,6 +143,15 @@ final class Hosts {
   /** The hosts use these settings from their next start. */
   void configure(String overrides) {
     settings = ConfigFactory.parseString(overrides).withFallback(settings);
+  }
+
+  /** From their next start, the hosts' queries read pages of the usual size, and not tiny ones. */
+  void useFullPages() {
+    hasFullPages = true;
+  }
+
+  boolean hasFullPages() {
+    return hasFullPages;
   }
 
   Config settings() {

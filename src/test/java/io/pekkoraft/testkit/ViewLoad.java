@@ -199,7 +199,27 @@ final class ViewLoad {
     write(host, instance, UnaryOperator.identity(), keys);
   }
 
-  private void write(Host host, int instance, UnaryOperator<Payload> damage, String... keys) {
+  /**
+   * Writes an event, and then waits on the same host until the view includes it.
+   *
+   * @return the duration of the wait
+   */
+  CompletionStage<Duration> writeAndWait(Host host, int instance) {
+    return write(host, instance, UnaryOperator.identity(), Booking.TOTAL)
+        .thenCompose(
+            id -> {
+              var start = hosts.time();
+              return host.request(
+                      () ->
+                          ViewReader.of(host.process().system(), viewOn(host))
+                              .awaitEvent(id, 1, Duration.ofSeconds(5)))
+                  .thenApply(done -> hosts.time().minus(start));
+            });
+  }
+
+  /** The result is the persistence id, once the event is acknowledged. */
+  private CompletionStage<String> write(
+      Host host, int instance, UnaryOperator<Payload> damage, String... keys) {
     var id =
         Stream.generate(() -> TYPE + "|" + Long.toHexString(random.nextLong()))
             .filter(it -> instanceOf(it) == instance)
@@ -221,7 +241,7 @@ final class ViewLoad {
             Optional.empty(),
             Set.of(TAG));
     oracle.sent(id, booking);
-    host.ask(new Append(id, Append.ANY, List.of(event)));
+    return host.ask(new Append(id, Append.ANY, List.of(event))).thenApply(done -> id);
   }
 
   /** If each event changed the total, the check of that row would stand in for all others. */

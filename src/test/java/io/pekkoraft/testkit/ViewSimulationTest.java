@@ -19,6 +19,12 @@ class ViewSimulationTest {
   }
 
   @Test
+  @DisplayName("a view commits ten times a second, and at once for a reader on another node")
+  void collecting() {
+    ViewStories.collecting(1);
+  }
+
+  @Test
   @FullTier
   @DisplayName("a view has all events but those on its list, also if rivals skip different ones")
   void skippingRivals() {

@@ -1,5 +1,7 @@
 package io.pekkoraft.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
 import java.util.function.BiConsumer;
 
@@ -9,6 +11,9 @@ import java.util.function.BiConsumer;
  */
 public final class ViewStories {
   private static final Duration SHORT_INTERVAL = Duration.ofMillis(5);
+
+  /** Enough for the messages of a wait and a commit, and well below the pause of an instance. */
+  private static final Duration PROMPT_WAIT = Duration.ofMillis(50);
 
   private ViewStories() {}
 
@@ -126,6 +131,44 @@ public final class ViewStories {
     var before = load.oracle.commitsOf(0);
     load.write(load.leader(), 0, Booking.TOTAL);
     load.hosts.await("the event is in the view", () -> load.oracle.commitsOf(0) > before);
+  }
+
+  /**
+   * An instance gets 200 events a second, and commits them in batches until a reader waits on
+   * another host. A quiet instance shares its host.
+   */
+  public static void collecting(long seed) {
+    Hosts.run(
+        seed,
+        3,
+        1,
+        hosts -> {
+          hosts.useFullPages();
+          hosts.settle();
+          var load = new ViewLoad(hosts);
+          var follower = load.follower();
+          load.start(0, follower);
+          load.start(1, follower);
+          commitOne(load);
+          load.keepWriting(SHORT_INTERVAL, () -> load.write(load.leader(), 0, Booking.TOTAL));
+          hosts.runFor(Duration.ofMillis(300));
+          assertThat(commitsInASecond(load)).as("commits without readers").isBetween(9, 12);
+
+          for (var i = 0; i < 4; i++) {
+            var wait = load.writeAndWait(load.leader(), 0).toCompletableFuture();
+            hosts.await("the wait has ended", wait::isDone);
+            assertThat(wait.join()).as("the first wait for a while").isLessThan(PROMPT_WAIT);
+            hosts.runFor(Duration.ofMillis(1025)); // The next wait meets another part of a pause.
+          }
+          assertThat(commitsInASecond(load)).as("commits after the readers").isBetween(9, 12);
+          load.finish();
+        });
+  }
+
+  private static int commitsInASecond(ViewLoad load) {
+    var before = load.oracle.commitsOf(0);
+    load.hosts.runFor(Duration.ofSeconds(1));
+    return (int) (load.oracle.commitsOf(0) - before);
   }
 
   /**

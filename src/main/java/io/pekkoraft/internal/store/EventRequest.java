@@ -7,6 +7,8 @@ import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
 import io.pekkoraft.internal.store.FeedRequests.FindSharedRemoval;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
+import io.pekkoraft.internal.store.WaitRequests.InstanceOffset;
+import io.pekkoraft.internal.store.WaitRequests.Obstacle;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -32,6 +34,11 @@ public sealed interface EventRequest<R> {
   /** Whether the writer may hold the request: see {@link Watch}. */
   default boolean waits() {
     return false;
+  }
+
+  /** How long the writer may hold the request, if that is longer than it holds a watch. */
+  default long holdMillis() {
+    return 0;
   }
 
   /**
@@ -155,6 +162,14 @@ public sealed interface EventRequest<R> {
     default String persistenceId() {
       return ProjectionIds.idOf(name());
     }
+
+    /**
+     * The offsets that the write stores for instances, if it changes nothing else on which a {@link
+     * WaitingRead} depends. For any other write, all waiting reads of the view are decided again.
+     */
+    default Optional<List<InstanceOffset>> movedOffsets() {
+      return Optional.empty();
+    }
   }
 
   /** A read of one projection. It is no {@link IdRequest}, so it waits for no other request. */
@@ -172,10 +187,20 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** A read that the writer may hold until the projection has changed: see {@link #waits}. */
-  interface ProjectionWatch<R> extends ProjectionRead<R> {
-    /** The read waits for a change of the projection with an offset above this one. */
-    long after();
+  /**
+   * A linearizable read that the writer holds while its result names an obstacle, for at most
+   * {@link #holdMillis}. It fails with a {@link SequenceConflict} if too many are held.
+   */
+  interface WaitingRead<R> extends ProjectionRead<R> {
+    Optional<Obstacle> obstacleIn(R result);
+
+    /** The request for the next decision, which keeps what this result has looked up. */
+    WaitingRead<R> continuing(R result);
+
+    @Override
+    default boolean waits() {
+      return true;
+    }
   }
 
   /** A read of the stored data of a group, which waits for no other request. */
@@ -203,7 +228,8 @@ public sealed interface EventRequest<R> {
   }
 
   /** A question that the writer answers from its memory. */
-  sealed interface WriterRead<R> extends EventRequest<R> permits Watch, SweepRequests.ReadHeld {
+  sealed interface WriterRead<R> extends EventRequest<R>
+      permits Watch, SweepRequests.ReadHeld, WaitRequests.WatchWaits {
     /** Calls the method of {@code handler} for its kind. */
     R answerBy(RequestHandler.OfWriterRead handler);
 

@@ -73,8 +73,10 @@ public final class FeedRequests {
    * @param highest the highest sequence number of the entity
    * @param offset of the event; of the group's last write if the event is gone
    * @param tags empty if the event is gone, or its number was never used
+   * @param hasSweptEvents whether the store has removed any event of the entity
    */
-  public record EventPlace(long highest, long offset, Optional<List<String>> tags) {}
+  public record EventPlace(
+      long highest, long offset, Optional<List<String>> tags, boolean hasSweptEvents) {}
 
   /**
    * The events of a feed that a projection has yet to read. It has a gap if any of them is swept.

@@ -38,6 +38,7 @@ import io.pekkoraft.internal.store.ImportRequests.ImportHead;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.store.SweepRequests.Held;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
+import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import java.util.List;
 
 /**
@@ -130,5 +131,7 @@ public interface RequestHandler<T> {
     GroupProgress watch(Watch request);
 
     Held readHeld(ReadHeld request);
+
+    boolean watchWaits(WatchWaits request);
   }
 }

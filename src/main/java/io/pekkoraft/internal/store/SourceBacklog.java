@@ -23,8 +23,11 @@ public record SourceBacklog(long end, List<Waiting> waiting) {
    *
    * @param timestamp of its write, in milliseconds since 1970. It is 0 if that is unknown, and if
    *     the search has given up among the entries of other slices
+   * @param lastOffset the position stays behind until it has reached this offset, unless entries
+   *     are removed. It is that of the last entry up to the target, or lower if the search has
+   *     given up
    */
-  public record Waiting(Position position, long timestamp) {}
+  public record Waiting(Position position, long timestamp, long lastOffset) {}
 
   /**
    * The last offset that counts for a position. A durable state moves to a new offset with each

@@ -23,12 +23,12 @@ import org.apache.pekko.stream.javadsl.Source;
  * create.
  *
  * <p>A read sees every commit of the projection that has ended before it began, and the projection
- * follows the events by a moment. To see a write, call {@link #awaitEvent} first. A view whose
- * projection has never run is empty, and the first read of it logs a warning. A read fails with a
- * {@link RaftException} if the view's group does not answer within {@code
- * pekko-raft.persistence.timeout}, and with an {@link IllegalStateException} if a row can't be
- * deserialized, if an index is still being filled, or if an instance of the projection was rejected
- * because events of its source were deleted.
+ * follows the events by about 100 ms, unless a reader waits. To see a write, call {@link
+ * #awaitEvent} first. A view whose projection has never run is empty, and the first read of it logs
+ * a warning. A read fails with a {@link RaftException} if the view's group does not answer within
+ * {@code pekko-raft.persistence.timeout}, and with an {@link IllegalStateException} if a row can't
+ * be deserialized, if an index is still being filled, or if an instance of the projection was
+ * rejected because events of its source were deleted.
  *
  * <p>The methods that take keys concern the view's unnamed table, or the one that {@link #table}
  * has chosen. A query names its table itself. They throw an {@link IllegalArgumentException} for a
@@ -81,9 +81,11 @@ public final class ViewReader<R> {
    * @param timeout positive, and at most 30 days
    * @return fails with a {@link java.util.concurrent.TimeoutException} that says what is missing,
    *     also if no instance reads the event's entity type or any of its tags; with a {@link
-   *     java.util.NoSuchElementException} if the entity has not reached that number; and with an
-   *     {@link IllegalStateException} if the event may have been skipped or missed, if it is
-   *     deleted and the view reads only tags, or if the view's source is not this store
+   *     java.util.NoSuchElementException} if the entity has not reached that number; with {@link
+   *     RaftException.Overloaded} if 4096 readers already wait at the view's leader; and with an
+   *     {@link IllegalStateException} if the event or an earlier one of its entity may have been
+   *     skipped or missed, if it is deleted and the view reads only tags, or if the view's source
+   *     is not this store
    * @throws IllegalArgumentException if an argument is out of range
    */
   public CompletionStage<Done> awaitEvent(String persistenceId, long sequenceNr, Duration timeout) {

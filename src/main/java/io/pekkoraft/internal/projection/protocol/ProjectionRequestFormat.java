@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.protocol;
 
 import static io.pekkoraft.internal.store.client.RequestFormat.DONE;
 
+import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
@@ -25,7 +26,6 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
 import io.pekkoraft.internal.store.client.RequestFormat;
 import io.pekkoraft.internal.store.client.RequestFormat.Format;
 
@@ -45,7 +45,7 @@ public final class ProjectionRequestFormat {
           .add("roll-back-view/1", RollBack.class, DONE)
           .add("clear-projection/1", Clear.class, DONE)
           .add("read-projection/4", ReadProjection.class)
-          .add("watch-projection/4", WatchProjection.class)
+          .add("await-view/1", AwaitView.class)
           .add("list-projections/4", ListProjections.class)
           .add("record-gap/1", RecordGap.class, DONE)
           .add("fix-start/1", FixStart.class, DONE)

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.projection.rules;
 
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Read;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
@@ -39,7 +38,7 @@ final class LargeChangeRules {
           && !state.mayBeStale()
           && generation.live().stream().anyMatch(LargeChangeRules::isUnfinishedIn);
     }
-    return !(read instanceof WatchProjection) && isUnfinishedIn(generation);
+    return isUnfinishedIn(generation);
   }
 
   /** The decision for a read that {@link #mustWait}. */

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.projection.rules;
 
 import io.pekkoraft.internal.projection.state.ProjectionRequestHandler;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.PageSource;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
@@ -9,15 +10,13 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowSample;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchedState;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.RowKeys;
 import io.pekkoraft.internal.projection.state.Skip;
 import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.projection.state.ViewState.Table;
 import io.pekkoraft.internal.store.SequenceConflict;
-import io.pekkoraft.internal.store.schema.WriterHandover;
 import java.util.List;
 
 /** Answers the reads of a projection's state, skipped events and rows. */
@@ -28,10 +27,8 @@ record ProjectionReadRules(StoredGeneration generation) implements ProjectionReq
   }
 
   @Override
-  public WatchedState watchProjection(WatchProjection request) {
-    return new WatchedState(
-        WriterHandover.lastOffset(generation.store()),
-        StoredGeneration.stateOf(generation.name(), generation.store()));
+  public WaitReply awaitView(AwaitView request) {
+    return WaitRules.answer(request, generation);
   }
 
   @Override

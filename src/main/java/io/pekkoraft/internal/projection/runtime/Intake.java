@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import org.apache.pekko.persistence.query.Sequence;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +63,7 @@ final class Intake<O, E> implements QueryObserver {
   // From the queries to the stream.
   private final AtomicReference<Feeds.@Nullable Element<?>> lastDelivered = new AtomicReference<>();
   private final AtomicLong deliveredBytes = new AtomicLong();
+  private final AtomicLong lastRead = new AtomicLong();
 
   private final Map<Object, SharedOffset> sharedOffsets = new ConcurrentHashMap<>();
 
@@ -123,7 +125,9 @@ final class Intake<O, E> implements QueryObserver {
   @Override
   public void hasRead(List<Entry> chunk) {
     if (!chunk.isEmpty()) {
-      dropped.hasRead(chunk.get(chunk.size() - 1).offset());
+      var last = chunk.get(chunk.size() - 1).offset();
+      lastRead.set(last);
+      dropped.hasRead(last);
     }
   }
 
@@ -196,6 +200,11 @@ final class Intake<O, E> implements QueryObserver {
       pending.remove();
     }
     lastCommitted.accumulateAndGet(last.ordinal(), Math::max);
+  }
+
+  /** Whether a query has read further entries, whose envelopes will probably follow at once. */
+  boolean hasReadBeyond(Received<E> received) {
+    return received.offset() instanceof Sequence offset && offset.value() < lastRead.get();
   }
 
   boolean isIdle() {

@@ -13,6 +13,7 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.projection.ProjectionContext;
 import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Flow;
 import org.apache.pekko.stream.javadsl.FlowWithContext;
 
@@ -22,6 +23,11 @@ public abstract class Processing<E> {
   interface Started<E> {
     /** Emits an element for each commit, or for each envelope of a view. */
     Flow<Received<E>, Done, NotUsed> flow();
+
+    /** The attributes for the queries inside the source. */
+    default Attributes sourceAttributes() {
+      return Attributes.none();
+    }
 
     default CompletionStage<Done> start() {
       return CompletableFuture.completedStage(Done.done());

@@ -346,7 +346,7 @@ final class Run<O, E> {
         .thenApplyAsync(
             envelopes ->
                 envelopes
-                    .addAttributes(Attributes.apply(intake))
+                    .addAttributes(Attributes.apply(intake).and(handler.sourceAttributes()))
                     .via(untilStopped())
                     .filter(this::isNew)
                     .map(envelope -> receive(envelope, initialOffsetFailure))

@@ -1,5 +1,8 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Timers;
 import io.pekkoraft.internal.projection.runtime.SourceOrder.Guarantee;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
@@ -21,12 +24,13 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Flow;
 
 /**
  * Commits the changes of a view's handler together with their offset. A transaction takes the
- * envelopes that have arrived during the last one, so no timer delays a row, and a rebuild has
- * large commits.
+ * envelopes that have arrived during the last one, so a rebuild has large commits. When the view
+ * has caught up, {@link CollectionDelay} makes the envelopes arrive in batches.
  *
  * <p>With separate commits, a crash between the two would either lose an envelope or apply it
  * twice. With one, each run continues exactly behind the changes that the view has.
@@ -123,6 +127,19 @@ public final class ViewProcessing<E> extends Processing<E> {
     }
 
     @Override
+    public Attributes sourceAttributes() {
+      if (isStepwise) {
+        return Attributes.none();
+      }
+      var timers = RaftDispatchers.timers(run.system);
+      return Attributes.apply(
+          new CollectionDelay(
+              run.instance().stored(),
+              Ask.in(run.system)::nanoTime,
+              (delay, task) -> Timers.once(run.system.scheduler(), delay, task, timers)));
+    }
+
+    @Override
     public CompletionStage<Done> start() {
       return writer.checkIndexes();
     }
@@ -148,7 +165,22 @@ public final class ViewProcessing<E> extends Processing<E> {
     CompletionStage<Done> take(List<Indivisible> batch) {
       waitingBatches.decrementAndGet();
       steps.addAll(batch);
-      return run.awaited(run.sourcesRecorded().thenCompose(done -> commitAll()));
+      var isStartOfPage =
+          !isStepwise
+              && steps.size() == 1
+              && run.intake.hasReadBeyond(batch.get(0).envelopes.get(0));
+      return run.awaited(
+          isStartOfPage
+              ? run.sourcesRecorded().thenComposeAsync(done -> commitUnlessMoreWait(), run.executor)
+              : run.sourcesRecorded().thenCompose(done -> commitAll()));
+    }
+
+    /**
+     * An idle stream hands over the first envelope of a page alone, and that would get a commit of
+     * its own. After a switch of threads, the stream has usually begun a batch with the others.
+     */
+    CompletionStage<Done> commitUnlessMoreWait() {
+      return waitingBatches.get() > 0 ? CompletableFuture.completedStage(Done.done()) : commitAll();
     }
 
     List<Indivisible> collect(Received<E> received) {

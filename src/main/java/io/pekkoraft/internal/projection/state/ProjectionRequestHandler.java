@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.state;
 
+import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
@@ -22,8 +23,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.RowSample;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchedState;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import java.util.List;
 
 /**
@@ -71,7 +71,7 @@ public final class ProjectionRequestHandler {
   public interface OfRead {
     ProjectionState readProjection(ReadProjection request);
 
-    WatchedState watchProjection(WatchProjection request);
+    WaitReply awaitView(AwaitView request);
 
     List<Skip> readSkips(ReadSkips request);
 

@@ -10,12 +10,16 @@ import io.pekkoraft.internal.projection.state.ViewState.Reservation;
 import io.pekkoraft.internal.store.EventRequest.Load;
 import io.pekkoraft.internal.store.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
-import io.pekkoraft.internal.store.EventRequest.ProjectionWatch;
 import io.pekkoraft.internal.store.EventRequest.ProjectionWrite;
+import io.pekkoraft.internal.store.EventRequest.WaitingRead;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.SourceBacklog.Waiting;
+import io.pekkoraft.internal.store.WaitRequests.InstanceOffset;
+import io.pekkoraft.internal.store.WaitRequests.Obstacle;
 import io.pekkoraft.internal.store.Workload;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.Done;
@@ -185,6 +189,24 @@ public final class ProjectionRequests {
       return changes().stream().anyMatch(change -> change.value().isPresent());
     }
 
+    /**
+     * An operator's commit may also move slices. The first commits of an instance may show that its
+     * source is not this store: see {@link WaitGoal#hasForeignSource}.
+     */
+    @Override
+    public Optional<List<InstanceOffset>> movedOffsets() {
+      var moved = new ArrayList<InstanceOffset>();
+      for (var offset : offsets) {
+        if (offset.run() == 0 || offset.revision() <= 2) {
+          return Optional.empty();
+        } else if (!offset.isOfPartition()) {
+          Positions.numberOf(offset)
+              .ifPresent(it -> moved.add(new InstanceOffset(generation, offset.key(), it)));
+        }
+      }
+      return Optional.of(moved);
+    }
+
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
       return handler.commit(this);
@@ -325,6 +347,11 @@ public final class ProjectionRequests {
     }
 
     @Override
+    public Optional<List<InstanceOffset>> movedOffsets() {
+      return Optional.of(List.of());
+    }
+
+    @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
       return handler.backfill(this);
     }
@@ -462,37 +489,57 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Reads the state of a projection as soon as it has changed. Without a change, the writer answers
-   * after a while all the same.
+   * Waits until the served generation of a view has passed a goal.
    *
-   * @param after the {@link WatchedState#asOf} of an earlier answer, or {@link #AT_ONCE}
+   * @param isOnlyGroup whether the view's group has all events, so that its leader can look them
+   *     up. Otherwise the goal of an event must have its place
+   * @param entries that the caller has found in other groups, and that the view must pass
+   * @param holdMillis after this time, the leader replies with the obstacle
    */
-  public record WatchProjection(String name, long after)
-      implements Read<WatchedState>, ProjectionWatch<WatchedState> {
-    /** Makes the request a linearizable read. */
-    public static final long AT_ONCE = -1;
-
+  public record AwaitView(
+      String name, WaitGoal goal, boolean isOnlyGroup, List<Waiting> entries, long holdMillis)
+      implements Read<WaitReply>, WaitingRead<WaitReply> {
     @Override
-    public boolean waits() {
-      return after != AT_ONCE;
-    }
-
-    /** The caller can tell an answer that is older than its last one. */
-    @Override
-    public boolean mayBeStale() {
-      return waits();
+    public Optional<Obstacle> obstacleIn(WaitReply result) {
+      return result.obstacle();
     }
 
     @Override
-    public WatchedState answerBy(ProjectionRequestHandler.OfRead handler) {
-      return handler.watchProjection(this);
+    public AwaitView continuing(WaitReply result) {
+      return new AwaitView(name, result.goal(), isOnlyGroup, entries, holdMillis);
+    }
+
+    @Override
+    public WaitReply answerBy(ProjectionRequestHandler.OfRead handler) {
+      return handler.awaitView(this);
     }
   }
 
   /**
-   * @param asOf the state has all writes up to this offset, and no later one
+   * The view includes the goal if the reply has neither an obstacle nor a state.
+   *
+   * @param goal with its offset, if the leader has looked that up
+   * @param state present if the leader knows of no obstacle, but leaves the decision to the caller
+   * @param hasSkipped whether the state has a listed skip that the goal {@linkplain
+   *     WaitGoal.Event#mayLack may lack}
    */
-  public record WatchedState(long asOf, ProjectionState state) {}
+  public record WaitReply(
+      WaitGoal goal,
+      Optional<Obstacle> obstacle,
+      Optional<ProjectionState> state,
+      boolean hasSkipped) {
+    public static WaitReply included(WaitGoal goal) {
+      return new WaitReply(goal, Optional.empty(), Optional.empty(), false);
+    }
+
+    public static WaitReply blocked(WaitGoal goal, Obstacle obstacle) {
+      return new WaitReply(goal, Optional.of(obstacle), Optional.empty(), false);
+    }
+
+    public static WaitReply undecided(WaitGoal goal, ProjectionState state, boolean hasSkipped) {
+      return new WaitReply(goal, Optional.empty(), Optional.of(state), hasSkipped);
+    }
+  }
 
   /**
    * Stores that a generation lacks events: see {@link Gap}. A forced rebuild names the generation

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.view;
 
+import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Timers;
@@ -9,6 +10,7 @@ import java.util.Collection;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -42,7 +44,7 @@ final class ViewWaits {
       throw new IllegalArgumentException(
           "sequenceNr must be positive, but was " + sequenceNr + ".");
     }
-    return await(timeout, watches -> ViewWait.forEvent(stored, watches, id, sequenceNr));
+    return await(timeout, clock -> ViewWait.forEvent(stored, id, sequenceNr, timeout, clock));
   }
 
   CompletionStage<Done> awaitCurrent(Collection<String> sources, Duration timeout) {
@@ -52,22 +54,17 @@ final class ViewWaits {
               + " before an instance of its projection has started.");
     }
     var names = sources.stream().map(namespace::qualify).toList();
-    return await(timeout, watches -> ViewWait.forCurrent(stored, watches, names));
+    return await(timeout, clock -> ViewWait.forCurrent(stored, names, timeout, clock));
   }
 
-  private CompletionStage<Done> await(
-      Duration timeout, Function<ProjectionWatches, ViewWait> begin) {
+  private CompletionStage<Done> await(Duration timeout, Function<LongSupplier, ViewWait> begin) {
     if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(MAX_WAIT) > 0) {
       throw new IllegalArgumentException(
           "timeout must be positive and at most 30 days, but was " + timeout + ".");
     }
-    var wait = begin.apply(ProjectionWatches.get(system));
+    var wait = begin.apply(Ask.in(system)::nanoTime);
     var timer =
-        Timers.once(
-            system.scheduler(),
-            timeout,
-            () -> wait.expire(timeout),
-            RaftDispatchers.clients(system));
+        Timers.once(system.scheduler(), timeout, wait::expire, RaftDispatchers.clients(system));
     var result = store.forCaller(wait.result);
     result.whenComplete(
         (done, failure) -> {

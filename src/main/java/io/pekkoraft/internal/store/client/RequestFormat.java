@@ -53,6 +53,7 @@ import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.Sender;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
+import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,8 +140,9 @@ public final class RequestFormat {
         .add("delete-state/2", DeleteState.class, DONE)
         .add("list-ids/1", ListIds.class)
         .add("list-namespaces/1", ListNamespaces.class)
-        .add("find-backlog/1", FindBacklog.class)
-        .add("locate-event/1", LocateEvent.class)
+        .add("find-backlog/2", FindBacklog.class)
+        .add("locate-event/2", LocateEvent.class)
+        .add("watch-waits/1", WatchWaits.class)
         .add("find-deletions/3", FindDeletions.class)
         .add("find-shared-removal/1", FindSharedRemoval.class)
         .add("import-slice/3", ImportSlice.class, DONE)

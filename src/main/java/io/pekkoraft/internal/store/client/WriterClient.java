@@ -174,7 +174,10 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
     }
 
     private boolean send(PeerId to, Duration timeLeft, Consumer<StatusReply<Done>> onReply) {
-      var limit = ATTEMPT_TIMEOUT.plusSeconds(calls.get(0).bytes / MIN_BYTES_PER_SECOND);
+      var limit =
+          ATTEMPT_TIMEOUT
+              .plusSeconds(calls.get(0).bytes / MIN_BYTES_PER_SECOND)
+              .plusMillis(calls.get(0).request.holdMillis());
       var next = new ListAttempt(unserved(), timeLeft.compareTo(limit) < 0 ? timeLeft : limit);
       if (!transport.send(to, next)) {
         return false;

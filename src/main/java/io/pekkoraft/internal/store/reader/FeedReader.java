@@ -15,9 +15,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -79,6 +81,17 @@ public final class FeedReader {
   /** The calls of {@link #onGap} that have not completed. */
   private int openGaps;
 
+  private Optional<ReadPacing> pacing = Optional.empty();
+
+  /** A paused reader needs no watch, and stops when it has delivered up to {@link #dueTo}. */
+  private boolean isPaused;
+
+  /** The last offset of the writes that precede the pause. */
+  private long dueTo;
+
+  /** The groups whose writes count in {@link #dueTo}. */
+  private final Set<GroupWatch> reportedGroups = new LinkedHashSet<>();
+
   FeedReader(
       Readers readers,
       FeedQuery query,
@@ -111,6 +124,11 @@ public final class FeedReader {
           advance();
         });
     return entries;
+  }
+
+  /** Lets the consumer of a live reader ask for pauses. */
+  public void paceBy(ReadPacing consumer) {
+    readers.host.execute(() -> pacing = Optional.of(consumer));
   }
 
   public void close() {
@@ -238,7 +256,7 @@ public final class FeedReader {
   }
 
   void advance() {
-    if (demand != null && checks == 0 && openGaps == 0 && !hasEnded) {
+    if (demand != null && checks == 0 && openGaps == 0 && !isResting() && !hasEnded) {
       var chunk = takeChunk();
       if (chunk.isEmpty()) {
         requestMore();
@@ -253,6 +271,43 @@ public final class FeedReader {
       readers.budget.usedBy(this);
     } else if (demand != null) {
       reply(List.of());
+    }
+  }
+
+  boolean isPaused() {
+    return isPaused;
+  }
+
+  private boolean isResting() {
+    return isPaused && cursors.stream().allMatch(it -> it.pendingTo() == 0 || it.bound() >= dueTo);
+  }
+
+  /**
+   * Begins a pause after a group has reported new writes, if the consumer wants one.
+   *
+   * <p>The first report of each group has the writes of the previous pause. So its entries are
+   * delivered even if another group's report has already begun the next pause.
+   */
+  void pauseAfterReportOf(GroupWatch group) {
+    if (pacing.isPresent() && !isPaused && !hasEnded) {
+      var pause = pacing.get().pause().toCompletableFuture();
+      isPaused = !pause.isDone();
+      if (isPaused) {
+        pause.whenComplete(readers.host.asTask((done, cause) -> resume()));
+      }
+    }
+    if (isPaused && reportedGroups.add(group)) {
+      dueTo = Math.max(dueTo, group.lastOffset());
+      wake();
+    }
+  }
+
+  private void resume() {
+    isPaused = false;
+    reportedGroups.clear();
+    if (!hasEnded) {
+      groups.forEach(GroupWatch::resume);
+      advance();
     }
   }
 

@@ -99,6 +99,21 @@ final class GroupWatch {
     }
   }
 
+  /** Called when a reader's pause has ended. No watch is sent while all live readers pause. */
+  void resume() {
+    if (!isAwaitingWrite) {
+      awaitWrite();
+    }
+  }
+
+  /**
+   * Offers a pause to all live readers, including those whose feeds are quiet. A watch names all of
+   * them, so a pause saves requests only if all take part.
+   */
+  private void offerPause() {
+    List.copyOf(liveCursors).forEach(cursor -> cursor.reader.pauseAfterReportOf(this));
+  }
+
   void unsubscribe(Cursor cursor) {
     byTopic.computeIfPresent(
         cursor.topic(),
@@ -113,7 +128,7 @@ final class GroupWatch {
    * it have no subscriptions, and wait for any write.
    */
   private void awaitWrite() {
-    isAwaitingWrite = !liveCursors.isEmpty();
+    isAwaitingWrite = !liveCursors.stream().allMatch(cursor -> cursor.reader.isPaused());
     if (!isAwaitingWrite) {
       return;
     }
@@ -152,6 +167,9 @@ final class GroupWatch {
       }
     } else {
       unrelated = learn(progress, subscribers, watch.after()) ? 0 : unrelated + 1;
+      if (unrelated == 0) {
+        offerPause();
+      }
       if (unrelated < UNRELATED_BEFORE_PAUSE) {
         awaitWrite();
         return;

@@ -11,7 +11,7 @@ import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.SourceBacklog.Waiting;
 import io.pekkoraft.internal.store.replica.ReadHandle;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -66,10 +66,41 @@ final class Backlogs {
             ? IndexNames.of(handle, index).stream().filter(Namespace.of(feed.name())::contains)
             : Stream.of(feed.name());
     return names
-        .map(name -> new IndexScan(handle, index, name, position.processedTo()))
-        .flatMap(scan -> new Backlogs(handle, feed).firstTimestamp(scan, to).stream().boxed())
-        .min(Comparator.naturalOrder())
-        .map(timestamp -> new Waiting(position, timestamp));
+        .flatMap(name -> new Backlogs(handle, feed).search(position, index, name, to).stream())
+        .reduce(
+            (one, other) ->
+                new Waiting(
+                    position,
+                    Math.min(one.timestamp(), other.timestamp()),
+                    Math.max(one.lastOffset(), other.lastOffset())));
+  }
+
+  private Optional<Waiting> search(Position position, Index index, String name, long to) {
+    var scan = new IndexScan(handle, index, name, position.processedTo());
+    var first = firstTimestamp(scan, to);
+    if (first.isEmpty()) {
+      return Optional.empty();
+    }
+    var searchedTo = Math.max(scan.position(), position.processedTo() + 1);
+    var last = lastOffset(index, name, searchedTo, to).orElse(searchedTo);
+    return Optional.of(new Waiting(position, first.getAsLong(), last));
+  }
+
+  /** Searches backward, among as many entries as the search for the first one has left. */
+  private Optional<Long> lastOffset(Index index, String name, long after, long to) {
+    var found = new ArrayList<Long>(1);
+    if (after < to && entries < MAX_ENTRIES) {
+      handle.scanBackward(
+          Keys.indexEntry(index, name, after + 1),
+          Keys.indexEntry(index, name, to + 1),
+          (key, value) -> {
+            if (feed.contains(Slices.sliceOf(new RecordInput(value).text()))) {
+              found.add(Keys.numberOf(key));
+            }
+            return found.isEmpty() && ++entries < MAX_ENTRIES;
+          });
+    }
+    return found.stream().findAny();
   }
 
   /** Empty only if the feed certainly has no entry; 0 if the search gives up. */
@@ -101,16 +132,13 @@ final class Backlogs {
   }
 
   static EventPlace locate(LocateEvent request, ReadHandle handle) {
-    var highest = Head.require(handle, request.persistenceId()).highest();
-    var key = new Keys(request.persistenceId()).event(request.sequenceNr());
-    return handle
-        .get(key)
-        .map(Events.Stored::decode)
-        .map(
-            it ->
-                new EventPlace(
-                    highest, it.offset(), Optional.of(List.copyOf(it.event().sortedTags()))))
-        .orElseGet(
-            () -> new EventPlace(highest, WriterHandover.lastOffset(handle), Optional.empty()));
+    var id = request.persistenceId();
+    var head = Head.require(handle, id);
+    var event = handle.get(new Keys(id).event(request.sequenceNr())).map(Events.Stored::decode);
+    return new EventPlace(
+        head.highest(),
+        event.map(Events.Stored::offset).orElseGet(() -> WriterHandover.lastOffset(handle)),
+        event.map(it -> List.copyOf(it.event().sortedTags())),
+        head.sweptTo() > 0);
   }
 }

@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Answers the reads that concern a whole group. */
-record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
+public record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
   @Override
   public List<IdSummary> listIds(ListIds request) {
     var ids = new ArrayList<IdSummary>();

@@ -5,7 +5,9 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
+import io.pekkoraft.internal.store.EventRequest.WaitingRead;
 import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SweepRequests.Swept;
 import io.pekkoraft.internal.store.Workload;
 import java.util.ArrayDeque;
@@ -44,6 +46,7 @@ final class JobQueue {
   private final Map<String, WriterRequest> lastById = new LinkedHashMap<>();
 
   private final Map<Workload, QueueBudget.Account> accounts;
+  private final QueueBudget budget;
 
   /** The ids that wait for their turn to sweep. One sweeps at a time, so that writes pass. */
   private final Map<String, Sweep> unswept = new LinkedHashMap<>();
@@ -58,11 +61,14 @@ final class JobQueue {
 
   JobQueue(QueueBudget budget, int groups) {
     this.accounts = Workload.each(workload -> budget.open(workload, groups));
+    this.budget = budget;
   }
 
   void offer(WriterRequest job) {
     var account = accounts.get(job.workload);
-    if (account.hasRoom()) {
+    if (job.request instanceof WaitingRead) {
+      offerWait(job);
+    } else if (account.hasRoom()) {
       add(job);
     } else {
       reply(
@@ -73,6 +79,22 @@ final class JobQueue {
                   + account.bytes()
                   + " bytes wait for one group of the event store, and fill its share of"
                   + " pekko-raft.memory-budget. Try again later."));
+    }
+  }
+
+  /**
+   * The error is not {@link Overloaded}, after which the client would repeat the request, and pause
+   * the queries that the view needs in order to catch up.
+   */
+  private void offerWait(WriterRequest job) {
+    if (budget.tryAddWaitingReader()) {
+      add(job);
+    } else {
+      var message =
+          QueueBudget.MAX_WAITING_READERS
+              + " readers are already waiting for views at one node, which is its limit. Wait again"
+              + " when the views have caught up.";
+      reply(job, null, new SequenceConflict(message));
     }
   }
 
@@ -209,6 +231,9 @@ final class JobQueue {
     }
     job.holder = null;
     accounts.get(job.workload).add(-job.bytes);
+    if (job.request instanceof WaitingRead) {
+      budget.removeWaitingReader();
+    }
     releaseId(job);
     reply(job, result, failure);
   }

@@ -12,8 +12,17 @@ import io.pekkoraft.internal.store.Workload;
 public final class QueueBudget {
   private static final long MIN_BYTES = 4 << 20;
 
+  /**
+   * The maximum number of readers that wait for views at the writers of one node. Their requests
+   * take at most a quarter of those that a node accepts from other nodes, so writes still pass.
+   */
+  public static final int MAX_WAITING_READERS = 4096;
+
   private final Pool small;
   private final Pool large;
+
+  /** Guarded by this. */
+  private int waitingReaders;
 
   public QueueBudget(long smallBytes, long largeBytes) {
     this.small = new Pool(smallBytes);
@@ -27,6 +36,17 @@ public final class QueueBudget {
     return workload == Workload.LARGE_WRITE
         ? new Account(large, groups)
         : new Account(small, groups * (Workload.values().length - 1));
+  }
+
+  /** Counts a further waiting reader, unless the limit is reached. */
+  synchronized boolean tryAddWaitingReader() {
+    var hasRoom = waitingReaders < MAX_WAITING_READERS;
+    waitingReaders += hasRoom ? 1 : 0;
+    return hasRoom;
+  }
+
+  synchronized void removeWaitingReader() {
+    waitingReaders--;
   }
 
   private static final class Pool {

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.store.EventRequest.EntityRead;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
+import io.pekkoraft.internal.store.EventRequest.WaitingRead;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.writer.WriterMessage.Confirmed;
@@ -15,19 +16,29 @@ import org.jspecify.annotations.Nullable;
  * outdated if another node has become the writer unnoticed. So each reply waits for a linearizable
  * read of the {@link Fence} (thesis §6.4) that begins after the reply was decided. If the session's
  * epoch is still current then, the reply is sent. All waiting replies share one such read.
+ *
+ * <p>A {@link WaitingRead} is confirmed before it is decided, so that its reply can leave as soon
+ * as the view has committed. That is linearizable too: the session was current after the request
+ * had arrived, so each later decision sees all writes that were acknowledged before the request.
  */
 final class ReadConfirmations {
   private final WriterSession session;
   private final LocalReplica replica;
   private final WriterMailbox mailbox;
   private final JobQueue jobs;
+  private final Consumer<WriterRequest> decide;
   private final Stage<Reply> unconfirmed = new Stage<>(Stage.MIN_IN_FLIGHT);
 
-  /** Has either a result or a refusal. */
+  /** Has a result or a refusal, or neither if the request is decided after its confirmation. */
   record Reply(WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
 
   ReadConfirmations(
-      WriterSession session, LocalReplica replica, WriterMailbox mailbox, JobQueue jobs) {
+      WriterSession session,
+      LocalReplica replica,
+      WriterMailbox mailbox,
+      JobQueue jobs,
+      Consumer<WriterRequest> decide) {
+    this.decide = decide;
     this.session = session;
     this.replica = replica;
     this.mailbox = mailbox;
@@ -56,6 +67,10 @@ final class ReadConfirmations {
     unconfirmed.waiting.add(new Reply(job, null, reason));
   }
 
+  void confirmAndDecide(WriterRequest job) {
+    unconfirmed.waiting.add(new Reply(job, null, null));
+  }
+
   /** Reads the fence for the waiting replies. The result goes to the session. */
   void start() {
     unconfirmed.start(Integer.MAX_VALUE, this::readFence);
@@ -71,7 +86,13 @@ final class ReadConfirmations {
   /** Sends the replies that a read has confirmed, unless they were drained meanwhile. */
   void send(List<Reply> replies) {
     if (unconfirmed.finish(replies)) {
-      replies.forEach(reply -> jobs.end(reply.job(), reply.result(), reply.refusal()));
+      for (var reply : replies) {
+        if (reply.result() == null && reply.refusal() == null) {
+          decide.accept(reply.job());
+        } else {
+          jobs.end(reply.job(), reply.result(), reply.refusal());
+        }
+      }
     }
   }
 

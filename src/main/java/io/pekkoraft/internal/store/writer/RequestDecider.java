@@ -7,6 +7,7 @@ import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SweepRequests.Held;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
+import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.Head;
 import io.pekkoraft.internal.store.schema.RequestRules;
@@ -25,6 +26,7 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   private final HeadCache heads;
   private final StoreReads reads;
   private final Watches watches;
+  private final HeldWaits waits;
   private final Sweeper sweeper;
   private final BiConsumer<WriterRequest, Decision<?>> onDecided;
 
@@ -35,11 +37,13 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
       HeadCache heads,
       StoreReads reads,
       Watches watches,
+      HeldWaits waits,
       Sweeper sweeper,
       BiConsumer<WriterRequest, Decision<?>> onDecided) {
     this.heads = heads;
     this.reads = reads;
     this.watches = watches;
+    this.waits = waits;
     this.sweeper = sweeper;
     this.onDecided = onDecided;
   }
@@ -68,6 +72,11 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   @Override
   public Held readHeld(ReadHeld request) {
     return sweeper.answer(request);
+  }
+
+  @Override
+  public boolean watchWaits(WatchWaits request) {
+    return waits.hasReaders(request.name());
   }
 
   /**

@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
-import io.pekkoraft.internal.store.EventRequest.ProjectionWatch;
-import io.pekkoraft.internal.store.EventRequest.ProjectionWrite;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.replica.Mutations;
@@ -21,8 +19,7 @@ import java.util.function.ToLongFunction;
 /**
  * Holds the {@link Watch}es of the reading nodes. A watch is a request that waits at the writer for
  * the next write, or for a watermark. Its reply has the new entries of the subscribed feeds. The
- * number of watches does not depend on the number of queries. A {@link ProjectionWatch} waits here
- * too, for the next write of its projection, and is then read like any other request.
+ * number of watches does not depend on the number of queries.
  */
 final class Watches {
   /** An answer after this time shows the reader that the leader is still there. */
@@ -37,7 +34,6 @@ final class Watches {
   private final JobQueue jobs;
   private final Watermark watermark;
   private final LongSupplier lastBatch;
-  private final Consumer<WriterRequest> read;
   private final Set<WriterRequest> held = new LinkedHashSet<>();
 
   private final PageReader pages;
@@ -49,17 +45,10 @@ final class Watches {
   /** The watches that are due, and whose pages are being read. */
   private final Set<WriterRequest> awaitingPages = new LinkedHashSet<>();
 
-  /** The last offset of the earlier sessions, whose writes may have changed anything. */
-  private final long begunAt;
-
-  /** The last write of each projection in this session, by its name. */
-  private final Map<String, Long> lastOfProjection = new LinkedHashMap<>();
-
   private boolean isTimerSet;
 
   /**
    * @param startTimer has {@link #answerAll} called after {@link #MAX_HOLD}
-   * @param read answers a request from the store
    */
   Watches(
       Runnable startTimer,
@@ -67,16 +56,13 @@ final class Watches {
       JobQueue jobs,
       Watermark watermark,
       LongSupplier lastBatch,
-      Consumer<WriterRequest> read,
       PageReader pages) {
     this.startTimer = startTimer;
     this.jobs = jobs;
     this.watermark = watermark;
     this.lastBatch = lastBatch;
-    this.read = read;
-    this.begunAt = watermark.lastCommitted();
     this.pages = pages;
-    this.writes = new RecentWrites(groups, begunAt);
+    this.writes = new RecentWrites(groups, watermark.lastCommitted());
   }
 
   void hold(WriterRequest job) {
@@ -99,11 +85,7 @@ final class Watches {
   }
 
   void committed(IdRequest<?> write, long offset) {
-    if (write instanceof ProjectionWrite<?> ofProjection) {
-      lastOfProjection.put(ofProjection.name(), offset);
-    } else {
-      writes.add(write, offset);
-    }
+    writes.add(write, offset);
   }
 
   /**
@@ -125,9 +107,6 @@ final class Watches {
   }
 
   private boolean isDue(WriterRequest job) {
-    if (job.request instanceof ProjectionWatch<?> watch) {
-      return lastOfProjection.getOrDefault(watch.name(), begunAt) > watch.after();
-    }
     var watch = (Watch) job.request;
     if (watch.atLeast() != Watch.NEXT_WRITE) {
       return watermark.promise() >= watch.atLeast();
@@ -153,19 +132,12 @@ final class Watches {
     awaitingPages.clear();
   }
 
-  private void answer(WriterRequest job) {
-    if (job.request instanceof Watch watch) {
-      answer(job, watch);
-    } else {
-      read.accept(job);
-    }
-  }
-
   /**
    * The pages end at the last committed offset. No later writer can add an entry to them, so the
    * reply needs no confirmation by a quorum.
    */
-  private void answer(WriterRequest job, Watch watch) {
+  private void answer(WriterRequest job) {
+    var watch = (Watch) job.request;
     var matcher = matchers.remove(job);
     var progress = matcher == null ? progress(watch) : progress(watch).with(matcher.updates());
     if (SubscribedPages.areWanted(progress, watch.subscriptions())) {

@@ -20,6 +20,7 @@ import io.pekkoraft.internal.store.writer.WriterMessage.Flush;
 import io.pekkoraft.internal.store.writer.WriterMessage.GiveUp;
 import io.pekkoraft.internal.store.writer.WriterMessage.HandoverRead;
 import io.pekkoraft.internal.store.writer.WriterMessage.HeldFound;
+import io.pekkoraft.internal.store.writer.WriterMessage.HoldExpired;
 import io.pekkoraft.internal.store.writer.WriterMessage.LeadershipGained;
 import io.pekkoraft.internal.store.writer.WriterMessage.LeadershipLost;
 import io.pekkoraft.internal.store.writer.WriterMessage.PagesRead;
@@ -185,6 +186,7 @@ final class WriterActor {
         .onMessage(ClaimDue.class, thenFlush(due -> {}))
         .onMessage(WatchesDue.class, thenFlush(due -> due.session().onWatchesDue()))
         .onMessage(PagesRead.class, thenFlush(read -> read.session().onPagesRead(read)))
+        .onMessage(HoldExpired.class, thenFlush(due -> due.session().onHoldExpired(due.job())))
         .onMessage(SweepDue.class, thenFlush(due -> due.sweeper().beginRound()))
         .onMessage(
             ProjectionsRead.class,

@@ -88,6 +88,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record PagesRead(WriterSession session, WriterRequest watch, GroupProgress reply)
       implements WriterMessage {}
 
+  record HoldExpired(WriterSession session, WriterRequest job) implements WriterMessage {}
+
   // The steps of a sweeper's round, in their order.
 
   record SweepDue(Sweeper sweeper) implements WriterMessage {}

@@ -4,6 +4,8 @@ import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.Sender;
 import io.pekkoraft.internal.store.Workload;
 import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,10 @@ public final class WriterRequest {
   private static final int OVERHEAD_BYTES = 256;
 
   final Sender sender;
-  final EventRequest<?> request;
+
+  /** Only {@link HeldWaits} replaces it, by a request of the same kind. */
+  EventRequest<?> request;
+
   final BiConsumer<@Nullable Object, @Nullable Throwable> callback;
   final long bytes;
   final Workload workload;
@@ -33,6 +38,9 @@ public final class WriterRequest {
 
   /** The next request of the same persistence id. */
   @Nullable WriterRequest next;
+
+  /** When the writer has first considered holding the request, by its monotonic clock. */
+  private OptionalLong heldSinceNanos = OptionalLong.empty();
 
   /**
    * @param callback called once, with the result or the failure; it must not block. The request may
@@ -61,6 +69,14 @@ public final class WriterRequest {
     this.callback = (BiConsumer<Object, Throwable>) callback;
     // Idle readers must not fill the queue. A watch is held for a limited time.
     this.bytes = request.waits() ? 0 : OVERHEAD_BYTES + request.payloadBytes();
+  }
+
+  /** How much longer the writer may hold the request, or zero. The first call starts the hold. */
+  Duration remainingHold(long nowNanos) {
+    heldSinceNanos = OptionalLong.of(heldSinceNanos.orElse(nowNanos));
+    var remaining =
+        Duration.ofMillis(request.holdMillis()).minusNanos(nowNanos - heldSinceNanos.getAsLong());
+    return remaining.isNegative() ? Duration.ZERO : remaining;
   }
 
   /** Only for a request that concerns one persistence id, as all writes do. */

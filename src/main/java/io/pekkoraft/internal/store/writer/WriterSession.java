@@ -10,10 +10,13 @@ import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.ProjectionRead;
+import io.pekkoraft.internal.store.EventRequest.ProjectionWrite;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
+import io.pekkoraft.internal.store.EventRequest.WaitingRead;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReplicaCommand;
@@ -64,6 +67,7 @@ import org.jspecify.annotations.Nullable;
  *       │            ├─ write during a pause ─▶ held
  *       │            ├─ read of a half-changed view ─▶ jobs
  *       │            └─ read or refusal ─▶ confirmations ─▶ reply
+ *       ├─▶ confirmations ─▶ decider ⇄ waits ─▶ reply   readers that wait for a view
  *       └─▶ watches   live queries that wait for a write
  * </pre>
  */
@@ -84,6 +88,7 @@ final class WriterSession {
   private final ReadConfirmations confirmations;
   private final Watermark watermark;
   private final Watches watches;
+  private final HeldWaits waits;
 
   private final Sweeper sweeper;
 
@@ -115,23 +120,17 @@ final class WriterSession {
     this.watermark = new Watermark(setup.clock(), handover);
     this.sequencer = new WriteSequencer(setup, handover, pipeline, snapshots, watermark);
     this.fencing = new NodeFencing(handover.fenced(), sequencer, snapshots, pipeline);
-    this.confirmations = new ReadConfirmations(this, replica, mailbox, jobs);
     var groups = setup.groups();
     Runnable startTimer = () -> mailbox.schedule(Watches.MAX_HOLD, new WatchesDue(this));
     var heads = new HeadCache(setup.headCacheBytes() / groups);
     var reads = new StoreReads(setup, replica, mailbox, this);
+    this.confirmations = new ReadConfirmations(this, replica, mailbox, jobs, reads::add);
+    this.waits = new HeldWaits(this, mailbox, jobs, setup.clock().time()::nanoTime, reads::add);
     this.watches =
-        new Watches(
-            startTimer,
-            groups,
-            jobs,
-            watermark,
-            pipeline::lastCommitted,
-            reads::add,
-            reads::readPages);
+        new Watches(startTimer, groups, jobs, watermark, pipeline::lastCommitted, reads::readPages);
 
     this.sweeper = new Sweeper(this, setup, replica, mailbox, jobs, pipeline::lastCommitted);
-    this.decider = new RequestDecider(heads, reads, watches, sweeper, this::execute);
+    this.decider = new RequestDecider(heads, reads, watches, waits, sweeper, this::execute);
 
     // Removes what the interrupted large writes and deletions of earlier sessions have left.
     handover.cleanup().forEach(pipeline::addStep);
@@ -184,10 +183,15 @@ final class WriterSession {
     }
     while (jobs.hasReady() && fencing.ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady(this);
-      if (mayWaitForWrites(job)) {
-        watches.hold(job);
-      } else {
+      if (job.request instanceof WaitingRead<?> wait) {
+        waits.announceReader(wait.name());
+        confirmations.confirmAndDecide(job);
+      } else if (!mayWaitForWrites(job)) {
         decider.decide(job);
+      } else if (job.request instanceof WatchWaits watch) {
+        waits.hold(job, watch);
+      } else {
+        watches.hold(job);
       }
     }
     watches.advance(sequencer::addStep);
@@ -223,6 +227,10 @@ final class WriterSession {
     watches.answerAll();
   }
 
+  void onHoldExpired(WriterRequest job) {
+    waits.onHoldExpired(job);
+  }
+
   /** Carries out the decision about a job, which amounts to a refusal, an answer or a write. */
   private void execute(WriterRequest job, Decision<?> decision) {
     var draft = sequencer.draft(job);
@@ -244,6 +252,8 @@ final class WriterSession {
     }
     if (draft.change().followUp() == MutationBuilder.FollowUp.WAIT) {
       jobs.repeatAfterSweep(job, ProjectionIds.idOf(((ProjectionRead<?>) job.request).name()));
+    } else if (job.request instanceof WaitingRead) {
+      waits.onDecided(job, result);
     } else if (steps.isEmpty()) {
       confirmations.answer(job, result);
     } else if (state == SessionState.PAUSED) {
@@ -342,7 +352,11 @@ final class WriterSession {
     var job = write.job();
     decider.cacheHead(job, write.head());
     watermark.committed(write.lastOffset());
-    watches.committed((IdRequest<?>) job.request, write.lastOffset());
+    if (job.request instanceof ProjectionWrite<?> ofProjection) {
+      waits.committed(ofProjection, write.lastOffset());
+    } else {
+      watches.committed((IdRequest<?>) job.request, write.lastOffset());
+    }
     if (!job.request.addsData() && write.head().filter(Head::hasUnswept).isPresent()) {
       sweeper.heldBackAt(write.lastOffset());
     }
@@ -372,6 +386,7 @@ final class WriterSession {
       confirmations.drain(this::retry);
       decider.drain(this::retry);
       watches.drain(this::retry);
+      waits.drain(this::retry);
       held.forEach(this::retry);
       // Any other job would never be answered, and would block its persistence id.
       var remaining = jobs.countHeldBy(this);

@@ -1,7 +1,10 @@
 package io.pekkoraft.internal.projection.view;
 
+import static io.pekkoraft.internal.store.writer.QueueBudget.MAX_WAITING_READERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.projection.state.Positions;
@@ -11,6 +14,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.Skip;
 import io.pekkoraft.internal.store.EventRecord;
@@ -34,6 +38,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -42,13 +49,19 @@ class ViewWaitTest implements TestClient {
   private static final String VIEW = "v";
   private static final String ORDER = "Order|1";
 
-  private final ScriptedStore store = new ScriptedStore(4);
+  private static final int REQUESTS_PER_COMMIT = 2;
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  private final ScriptedStore store = new ScriptedStore(groups());
   private final List<Runnable> replies = new ArrayList<>();
   private final StoredProjection stored = new StoredProjection(VIEW, this, Duration.ZERO);
-  private final ProjectionWatches watches = new ProjectionWatches();
 
   /** In which the instances start and commit. */
   private long generation;
+
+  int groups() {
+    return 4;
+  }
 
   @Override
   public GroupLayout layout() {
@@ -59,7 +72,10 @@ class ViewWaitTest implements TestClient {
   @Override
   public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
     var reply = new CompletableFuture<R>();
-    store.ask(request, timeout).thenAccept(result -> replies.add(() -> reply.complete(result)));
+    store
+        .ask(request, timeout)
+        .whenComplete(
+            (result, failure) -> replies.add(() -> Ask.completing(reply).accept(result, failure)));
     return reply;
   }
 
@@ -106,23 +122,29 @@ class ViewWaitTest implements TestClient {
   }
 
   private ViewWait awaitEvent(String id, long number) {
-    var wait = ViewWait.forEvent(stored, watches, id, number);
+    var wait = ViewWait.forEvent(stored, id, number, TIMEOUT, store.clock()::nanoTime);
     settle();
     return wait;
   }
 
   private ViewWait awaitCurrent(String... sources) {
-    var wait = ViewWait.forCurrent(stored, watches, List.of(sources));
+    var wait = ViewWait.forCurrent(stored, List.of(sources), TIMEOUT, store.clock()::nanoTime);
     settle();
     return wait;
   }
 
   private static Throwable failureOf(ViewWait wait) {
-    wait.expire(Duration.ofSeconds(3));
+    wait.expire();
     return wait.result.handle((done, failure) -> failure).join();
   }
 
-  private static void assertTimesOut(ViewWait wait, String... texts) {
+  private void pass(Duration time) {
+    store.pass(time);
+    settle();
+  }
+
+  private void assertTimesOut(ViewWait wait, String... texts) {
+    pass(ViewWait.MAX_HOLD);
     assertThat(failureOf(wait)).isInstanceOf(TimeoutException.class).hasMessageContainingAll(texts);
   }
 
@@ -140,27 +162,139 @@ class ViewWaitTest implements TestClient {
     commit("a", first);
     assertThat(wait.result).isNotDone();
     assertTimesOut(
-        awaitEvent(ORDER, 2), "View v", "event 2 of Order|1", "3000 ms", "at offset " + first);
+        awaitEvent(ORDER, 2), "View v", "event 2 of Order|1", "60000 ms", "at offset " + first);
 
     commit("a", second);
     assertThat(wait.result).isCompleted();
   }
 
   @Test
-  @DisplayName("a waiting read costs three requests, and further readers share the long poll")
+  @DisplayName("a wait is one request, after the lookup of its event if there are several groups")
   void requests() {
     startTag("a");
     var offset = write(ORDER, 1, "a");
     var before = store.requests();
-    var one = awaitEvent(ORDER, 1);
-    assertThat(store.requests() - before).isEqualTo(3);
-    var other = awaitEvent(ORDER, 1);
-    assertThat(store.requests() - before).isEqualTo(5);
+    var wait = awaitEvent(ORDER, 1);
+    pass(ViewWait.MAX_HOLD.minusMillis(1));
 
     commit("a", offset);
 
-    assertThat(store.requests() - before).as("only those of the commit").isEqualTo(7);
-    assertThat(List.of(one, other)).allSatisfy(it -> assertThat(it.result).isCompleted());
+    assertThat(wait.result).isCompleted();
+    assertThat(store.requests() - before - REQUESTS_PER_COMMIT).isEqualTo(groups() == 1 ? 1 : 2);
+  }
+
+  private record Work(int requests, int decisions) {}
+
+  /**
+   * Lets a view catch up with 100 commits. Half of the readers wait for an event, and half for all
+   * events. Returns the work of the store after the readers have begun to wait.
+   */
+  private Work catchUp(String tag, int readers, int commits) {
+    startTag(tag);
+    var id = "Order|" + tag;
+    commit(tag, write(id, 1, tag));
+    commit(tag, write(id, 2, tag));
+    var offsets = LongStream.range(3, 103).map(number -> write(id, number, tag)).toArray();
+    var waits =
+        IntStream.range(0, readers)
+            .mapToObj(it -> it % 2 == 0 ? awaitEvent(id, 102) : awaitCurrent(tag))
+            .toList();
+    var before = new Work(store.requests(), store.decisions());
+    for (var i = 0; i < commits; i++) {
+      commit(tag, offsets[i]);
+    }
+    assertThat(waits).allMatch(it -> it.result.isDone() == (commits == offsets.length));
+    assertThat(waits).noneMatch(it -> it.result.isCompletedExceptionally());
+    return new Work(store.requests() - before.requests(), store.decisions() - before.decisions());
+  }
+
+  @Test
+  @DisplayName("a commit causes no request and no decision for 1000 readers that go on waiting")
+  void thousandReaders() {
+    assertThat(catchUp("a", 1000, 99)).isEqualTo(newTest().catchUp("a", 0, 99));
+  }
+
+  @Test
+  @DisplayName("the commit that releases 1000 readers decides each of their requests once")
+  void thousandReadersReleased() {
+    var alone = newTest().catchUp("a", 0, 100);
+
+    var work = catchUp("a", 1000, 100);
+
+    // With several groups, each of the 500 waits for all events asks the groups twice at its end.
+    var ofOtherGroups = groups() == 1 ? 0 : 500 * 2 * groups();
+    assertThat(work.requests() - alone.requests()).isLessThanOrEqualTo(ofOtherGroups);
+    assertThat(work.decisions() - alone.decisions()).isBetween(1000, 1000 + ofOtherGroups);
+  }
+
+  ViewWaitTest newTest() {
+    return new ViewWaitTest();
+  }
+
+  @Test
+  @DisplayName("a wait for all keeps its end when it repeats its request after a hold")
+  void repeatedAfterHold() {
+    startTag("a");
+    var first = write(ORDER, 1, "a");
+    var wait = awaitCurrent("a");
+    write(ORDER, 2, "a");
+
+    pass(ViewWait.MAX_HOLD);
+    commit("a", first);
+
+    assertThat(wait.result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("too many waits are rejected, until the cancelled ones are freed after their hold")
+  void limit() {
+    var waits = Stream.generate(() -> awaitCurrent("a")).limit(MAX_WAITING_READERS).toList();
+    assertThat(waits).noneMatch(it -> it.result.isDone());
+    assertThat(failureOf(awaitCurrent("a")))
+        .isInstanceOf(Overloaded.class)
+        .hasMessageContaining("4096 readers");
+
+    waits.forEach(it -> it.result.cancel(false));
+    var before = store.requests();
+    pass(ViewWait.MAX_HOLD);
+
+    assertThat(store.requests()).isEqualTo(before);
+    assertThat(awaitCurrent("a").result).isNotDone();
+  }
+
+  @Test
+  @DisplayName("a wait follows its slice to another instance")
+  void rescaled() {
+    var slice = Slices.sliceOf(ORDER);
+    start("old", new Feed(Kind.EVENTS_BY_TYPE, "Order"));
+    var offset = write(ORDER, 1);
+    var waits = List.of(awaitEvent(ORDER, 1), awaitCurrent("Order"));
+
+    start("old", new Feed(Kind.EVENTS_BY_TYPE, "Order", 0, slice - 1));
+    start("new", new Feed(Kind.EVENTS_BY_TYPE, "Order", slice, Slices.COUNT - 1));
+    assertThat(waits).allSatisfy(it -> assertThat(it.result).isNotDone());
+    commit("new", offset);
+
+    assertThat(waits).allSatisfy(it -> assertThat(it.result).isCompleted());
+  }
+
+  @Test
+  @DisplayName("an instance that reads several entity types releases the waits for each of them")
+  void severalTypes() {
+    start("a", new Feed(Kind.EVENTS_BY_TYPE, "Customer"), new Feed(Kind.EVENTS_BY_TYPE, "Order"));
+    commit("a", write(ORDER, 1));
+    commit("a", write(ORDER, 2));
+    var customer = write("Customer|1", 1);
+    var order = write(ORDER, 3);
+    var ofCustomer = awaitEvent("Customer|1", 1);
+    var later = List.of(awaitEvent(ORDER, 3), awaitCurrent("Customer", "Order"));
+
+    commit("a", customer);
+    assertThat(ofCustomer.result).isCompleted();
+    assertThat(later).allSatisfy(it -> assertThat(it.result).isNotDone());
+
+    commit("a", order);
+    assertThat(later).allSatisfy(it -> assertThat(it.result).isCompleted());
   }
 
   @Test
@@ -237,20 +371,93 @@ class ViewWaitTest implements TestClient {
   }
 
   @Test
-  @DisplayName("the wait for a skipped event fails, and those for other events do not")
+  @DisplayName("a skipped event fails the waits for it and for the later events of its entity")
   void skipped() {
     startTag("a");
-    var offset = write(ORDER, 1, "a");
-    var wait = awaitEvent(ORDER, 1);
+    write(ORDER, 1, "a");
+    var offset = write(ORDER, 2, "a");
+    var wait = awaitEvent(ORDER, 2);
 
     commit("a", offset, new Skip("a", "" + offset, Skip.Reason.STRATEGY, "Error", 1));
+    write(ORDER, 3, "a");
+    commit("a", write("Order|2", 1, "a"));
 
-    assertThat(failureOf(wait))
-        .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("skipped");
-    commit("a", write(ORDER, 2, "a"));
-    assertThat(awaitEvent(ORDER, 2).result).isCompleted();
+    assertThat(List.of(wait, awaitEvent(ORDER, 3)))
+        .allSatisfy(
+            it ->
+                assertThat(failureOf(it))
+                    .isInstanceOf(IllegalStateException.class)
+                    .hasMessageContaining("skipped"));
+    assertThat(awaitEvent(ORDER, 1).result).as("an earlier event").isCompleted();
+    assertThat(awaitEvent("Order|2", 1).result).as("another entity").isCompleted();
     assertThat(awaitCurrent("a").result).isCompleted();
+  }
+
+  /** The view gets only the last two of five events of one entity, and all of another entity. */
+  private void missThreeOfFive(boolean isAccepted) {
+    start("a", new Feed(Kind.EVENTS_BY_TYPE, "Order"));
+    LongStream.rangeClosed(1, 5).forEach(number -> write(ORDER, number));
+    deleteAndSweep(ORDER, 3);
+    execute(new RecordGap(VIEW, 0, isAccepted));
+    commit("a", write("Order|2", 1));
+  }
+
+  @Test
+  @DisplayName("a wait fails if the view has missed earlier events of its entity")
+  void earlierEventsMissed() {
+    missThreeOfFive(/* isAccepted= */ false);
+
+    assertThat(failureOf(awaitEvent(ORDER, 5))).hasMessageContaining("missed");
+    assertThat(awaitEvent("Order|2", 1).result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("that also holds for an accepted gap, which a wait for all events tolerates")
+  void earlierEventsInAcceptedGap() {
+    missThreeOfFive(/* isAccepted= */ true);
+
+    assertThat(failureOf(awaitEvent(ORDER, 5))).hasMessageContainingAll("missed", "awaitCurrent");
+    assertThat(awaitEvent("Order|2", 1).result).isCompleted();
+    assertThat(awaitCurrent("Order").result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("a wait fails if an earlier event was swept before the instance of its tag read it")
+  void earlierEventSweptUnderAnotherTag() {
+    startTag("a");
+    startTag("b");
+    write(ORDER, 1, "b");
+    commit("a", write(ORDER, 2, "a"));
+    deleteAndSweep(ORDER, 1);
+
+    assertThat(failureOf(awaitEvent(ORDER, 2))).hasMessageContaining("missed");
+  }
+
+  @Test
+  @DisplayName("a wait fails if an earlier event has the tag of an instance that was retired")
+  void earlierEventOfRetiredInstance() {
+    startTag("a");
+    startTag("b");
+    write(ORDER, 1, "b");
+    write(ORDER, 2, "a");
+    commit("a", write("Order|2", 1, "a"));
+
+    execute(new RetireInstance(VIEW, 0, "b", 0));
+
+    assertThat(failureOf(awaitEvent(ORDER, 2))).hasMessageContaining("retired");
+    assertThat(awaitEvent("Order|2", 1).result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("events that were deleted after the view had processed them fail no wait")
+  void retention() {
+    startTag("a");
+    startTag("idle");
+    commit("a", write(ORDER, 1, "a"));
+    deleteAndSweep(ORDER, 1);
+    commit("a", write(ORDER, 2, "a"));
+
+    assertThat(awaitEvent(ORDER, 2).result).isCompleted();
   }
 
   @Test
@@ -279,8 +486,7 @@ class ViewWaitTest implements TestClient {
     execute(new RecordGap(VIEW, 0, /* isAccepted= */ false));
     commit("a", second);
 
-    assertThat(failureOf(waits.get(0))).hasMessageContaining("missed");
-    assertThat(waits.get(1).result).isCompleted();
+    assertThat(waits).allSatisfy(it -> assertThat(failureOf(it)).hasMessageContaining("missed"));
   }
 
   @Test
@@ -381,9 +587,10 @@ class ViewWaitTest implements TestClient {
     assertThat(failureOf(awaitEvent(ORDER, 2))).isInstanceOf(NoSuchElementException.class);
 
     start("other");
+    var wait = awaitEvent(ORDER, 1);
     commit("other", 1);
     commit("other", 2);
-    assertThat(failureOf(awaitEvent(ORDER, 1)))
+    assertThat(failureOf(wait))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("no query of this event store");
   }

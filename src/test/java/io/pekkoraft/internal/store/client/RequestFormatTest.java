@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.Gap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
@@ -33,11 +34,12 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Scan;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.RowRange;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.projection.state.ViewState.Reservation;
+import io.pekkoraft.internal.projection.state.WaitGoal;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRequest;
@@ -82,6 +84,9 @@ import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.SweepRequests;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.TimeRanges;
+import io.pekkoraft.internal.store.WaitRequests.InstanceOffset;
+import io.pekkoraft.internal.store.WaitRequests.Obstacle;
+import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import java.util.Arrays;
 import java.util.List;
@@ -241,9 +246,15 @@ class RequestFormatTest {
         new Position(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), Optional.of("k"), OptionalLong.of(5));
     assertGolden(
         new FindBacklog(1, List.of(position), 9, true),
-        new SourceBacklog(8, List.of(new SourceBacklog.Waiting(position, 7))));
-    assertGolden(new LocateEvent("a", 1), new EventPlace(2, 3, Optional.of(List.of("a"))));
-    assertGolden(new WatchProjection("v", 7));
+        new SourceBacklog(8, List.of(new SourceBacklog.Waiting(position, 7, 6))));
+    var place = new EventPlace(2, 3, Optional.of(List.of("a")), true);
+    assertGolden(new LocateEvent("a", 1), place);
+    var entries = List.of(new SourceBacklog.Waiting(position, 7, 6));
+    var obstacle = new Obstacle("Text.", 8, Optional.of(new InstanceOffset(1, "k", 6)));
+    assertGolden(
+        new AwaitView("v", new WaitGoal.Event("a", 1, Optional.of(place)), false, entries, 7),
+        WaitReply.blocked(new WaitGoal.Current(List.of("a"), 9), obstacle));
+    assertGolden(new WatchWaits("v"), true);
   }
 
   @Test

@@ -41,6 +41,7 @@ class LiveQueriesTest {
   private final ManualHost host = new ManualHost();
   private final Map<String, Integer> highestNumbers = new HashMap<>();
   private ScriptedStore store = new ScriptedStore(1);
+  private CompletableFuture<?> pause = new CompletableFuture<>();
 
   /** The readers of one node. A test can hold back their requests on the way to the store. */
   private final class Node implements TestClient {
@@ -158,6 +159,83 @@ class LiveQueriesTest {
     assertThat(lowerNode.requests).hasSize(20).hasOnlyElementsOfType(Watch.class);
     assertThat(upperNode.requests).isEmpty();
     assertThat(store.quorumReads()).isEqualTo(quorumReads);
+  }
+
+  /** Makes the queries pause after each report of new events, until {@link #endPause}. */
+  private void pace(Query... queries) {
+    Stream.of(queries).forEach(query -> query.reader.paceBy(() -> pause));
+    host.runTasks();
+  }
+
+  private void endPause() {
+    var ended = pause;
+    pause = new CompletableFuture<>();
+    ended.complete(null);
+    host.runTasks();
+  }
+
+  @Test
+  @DisplayName("the events of a pause cost one request, also beside a quiet query that may pause")
+  void pauseSavesRequests() {
+    var node = new Node();
+    var lower = node.projection(LOWER_SLICES);
+    var upper = node.projection(UPPER_SLICES);
+    warmUp(LOWER_ID, UPPER_ID);
+    pace(lower, upper);
+    node.requests.clear();
+
+    IntStream.range(0, 20).forEach(i -> write(LOWER_ID));
+    assertThat(lower.entries).as("the first event comes at once").hasSize(3 + 1);
+    assertThat(node.requests).isEmpty();
+    endPause();
+
+    assertThat(lower.entries).hasSize(3 + 20);
+    assertThat(node.requests).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a pause does not delay a query that has not asked for one")
+  void pauseOfAnotherQuery() {
+    var node = new Node();
+    var paced = node.projection(LOWER_SLICES);
+    var other = node.query(TAG);
+    warmUp(LOWER_ID);
+    pace(paced);
+
+    IntStream.range(0, 20).forEach(i -> write(LOWER_ID));
+
+    assertThat(other.entries).hasSize(3 + 20);
+    assertThat(paced.entries).hasSize(3 + 1);
+    endPause();
+    assertThat(paced.entries).isEqualTo(other.entries);
+  }
+
+  @Test
+  @DisplayName("no event waits for two pauses, whichever group reports first")
+  void pauseWithTwoGroups() {
+    store = new ScriptedStore(2);
+    var query = new Node().projection(TAG);
+    warmUp(LOWER_ID, UPPER_ID);
+    pace(query);
+
+    for (var round = 1; round <= 3; round++) {
+      Stream.of(LOWER_ID, LOWER_ID, UPPER_ID, UPPER_ID).forEach(this::write);
+      assertThat(query.entries).hasSizeLessThan(6 + 4 * round);
+      endPause();
+      assertThat(query.entries).hasSize(6 + 4 * round);
+    }
+  }
+
+  @Test
+  @DisplayName("a pause does not hold up a backlog")
+  void pauseWithBacklog() {
+    var query = new Node().projection(LOWER_SLICES);
+    pace(query);
+
+    store.write(append(LOWER_ID, 1, 3000));
+    host.runTasks();
+
+    assertThat(query.entries).hasSize(3000);
   }
 
   @Test

@@ -51,6 +51,10 @@ final class ScriptedGroup {
   Fence fence = Fence.INITIAL;
   Optional<String> writeRefusal = Optional.empty();
   int fenceReads;
+
+  /** How many requests were decided on the stored data. */
+  int decisions;
+
   int proposalsToRefuse;
   Node leader;
 
@@ -178,6 +182,7 @@ final class ScriptedGroup {
         BiConsumer<T, Throwable> callback) {
       try {
         var result = reader.apply(data);
+        decisions += result instanceof List<?> decided ? decided.size() : 0;
         reads.add(() -> callback.accept(result, null));
       } catch (RuntimeException e) {
         reads.add(() -> callback.accept(null, e));

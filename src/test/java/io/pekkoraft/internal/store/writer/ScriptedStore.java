@@ -104,6 +104,11 @@ public final class ScriptedStore implements TestClient {
     return requests;
   }
 
+  /** How often the writers have decided a request on the stored data. */
+  public synchronized int decisions() {
+    return groups.stream().mapToInt(group -> group.decisions).sum();
+  }
+
   public synchronized int batches() {
     return groups.stream().mapToInt(group -> group.log.size()).sum();
   }

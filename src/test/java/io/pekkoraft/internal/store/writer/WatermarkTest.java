@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
-import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
@@ -67,28 +66,13 @@ class WatermarkTest {
   }
 
   @Test
-  @DisplayName("the write of a projection answers its own watch, and none of a query")
+  @DisplayName("the write of a projection answers no watch of a query")
   void projection() {
     var ofQuery = one.submit(NEXT);
-    var own = one.submit(new WatchProjection("v", 0));
-    var other = one.submit(new WatchProjection("w", 0));
-    group.settle();
-    assertThat(own).isNotDone();
 
     one.run(new Register("v", 0, "k", Optional.empty(), List.of()));
 
-    assertThat(own.getNow(null).state().instances()).hasSize(1);
     assertThat(ofQuery).isNotDone();
-    assertThat(other).isNotDone();
-    assertThat(one.run(new WatchProjection("v", 0))).as("a late watch").isCompleted();
-
-    var next = one.submit(new WatchProjection("v", own.join().asOf()));
-    group.settle();
-    assertThat(next).isNotDone();
-    group.host.pass(Watches.MAX_HOLD);
-    group.settle();
-    assertThat(next).isCompleted();
-    assertThat(group.fenceReads).isZero();
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.reader.FeedQuery;
 import io.pekkoraft.internal.store.reader.FeedReader;
+import io.pekkoraft.internal.store.reader.ReadPacing;
 import io.pekkoraft.internal.store.reader.Readers;
 import java.time.Duration;
 import java.util.List;
@@ -152,10 +153,13 @@ record FeedEntries(
         .flatMapConcat(
             removedTo ->
                 Source.fromMaterializer(
-                    (materializer, attributes) ->
-                        chunks(
-                            readers.openForProjection(followed, isListed, removedTo, onGap),
-                            onRead)));
+                    (materializer, attributes) -> {
+                      var reader = readers.openForProjection(followed, isListed, removedTo, onGap);
+                      if (followed.isLive()) {
+                        attributes.getAttribute(ReadPacing.class).ifPresent(reader::paceBy);
+                      }
+                      return chunks(reader, onRead);
+                    }));
   }
 
   /** The reader is opened when the stream runs, because a source may run many times or never. */

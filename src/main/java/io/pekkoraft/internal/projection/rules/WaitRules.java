@@ -1,0 +1,176 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.projection.state.Omissions;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.SourceStarts;
+import io.pekkoraft.internal.projection.state.WaitGoal;
+import io.pekkoraft.internal.store.Feed.Position;
+import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
+import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
+import io.pekkoraft.internal.store.WaitRequests.InstanceOffset;
+import io.pekkoraft.internal.store.WaitRequests.Obstacle;
+import io.pekkoraft.internal.store.schema.GroupReads;
+import io.pekkoraft.internal.store.schema.WriterHandover;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides whether the served generation of a view includes what a reader waits for.
+ *
+ * <p>It would not do to require that each instance's offset has reached that of the write. An
+ * instance advances with the events of its own feed, and that feed may be idle. So the rule looks
+ * for the last entry of the feed up to the goal. Example: the goal is 900, and an instance is at
+ * 700. If its feed has no entry from 701 to 900, the instance is not behind. If the last such entry
+ * is 820, the reader waits until the instance has committed 820.
+ *
+ * <p>Two cases are left to the reader's node: feeds that lie in other groups, and a view that has
+ * passed the goal but may have skipped or missed some of it.
+ */
+final class WaitRules {
+  /** A part of the source that has yet to be processed up to an offset. */
+  private record Behind(Position part, long neededTo) {}
+
+  private final AwaitView request;
+  private final StoredGeneration generation;
+  private final GroupReads source;
+  private final long asOf;
+  private final ProjectionState state;
+  private final WaitGoal goal;
+
+  private WaitRules(AwaitView request, StoredGeneration generation) {
+    this.request = request;
+    this.generation = generation;
+    this.source = new GroupReads(generation.store());
+    this.asOf = WriterHandover.lastOffset(generation.store());
+    this.state = generation.state(Optional.empty());
+    this.goal = request.isOnlyGroup() ? withOffset(request.goal()) : request.goal();
+  }
+
+  static WaitReply answer(AwaitView request, StoredGeneration served) {
+    return new WaitRules(request, served).answer();
+  }
+
+  private WaitGoal withOffset(WaitGoal wanted) {
+    if (wanted instanceof WaitGoal.Event event) {
+      return event.place().isPresent()
+          ? event
+          : event.at(
+              source.locateEvent(new LocateEvent(event.persistenceId(), event.sequenceNr())));
+    }
+    return ((WaitGoal.Current) wanted).endingAt(asOf);
+  }
+
+  private WaitReply answer() {
+    if (goal instanceof WaitGoal.Event event && !event.wasWritten()) {
+      return WaitReply.undecided(goal, state, /* hasSkipped= */ false);
+    }
+    var positions = Positions.of(state);
+    var unread = goal.unreadSource(positions);
+    if (unread.isPresent()) {
+      return WaitGoal.hasForeignSource(state)
+          ? WaitReply.undecided(goal, state, /* hasSkipped= */ false)
+          : WaitReply.blocked(goal, notStarted(unread.get(), positions));
+    }
+    var open = goal.openParts(positions);
+    var behind = knownToBeBehind(open).or(() -> foundToBeBehind(open));
+    if (behind.isPresent()) {
+      return WaitReply.blocked(goal, obstacleOf(behind.get()));
+    }
+    var hasSkipped = hasSkipped();
+    var isCertain = !hasSkipped && !mayBeIncomplete() && hasNothingLeft(open);
+    return isCertain ? WaitReply.included(goal) : WaitReply.undecided(goal, state, hasSkipped);
+  }
+
+  private Optional<Behind> knownToBeBehind(List<Position> open) {
+    for (var part : open) {
+      if (goal.endsIn(part.feed())) {
+        return Optional.of(new Behind(part, goal.upTo()));
+      }
+      for (var entry : request.entries()) {
+        if (entry.position().feed().equals(part.feed())
+            && part.processedTo() < entry.lastOffset()) {
+          return Optional.of(new Behind(part, entry.lastOffset()));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Chooses the part that is furthest behind, because the others will probably finish earlier. */
+  private Optional<Behind> foundToBeBehind(List<Position> open) {
+    if (!request.isOnlyGroup()) {
+      return Optional.empty();
+    }
+    for (var part : open.stream().sorted(Comparator.comparing(Position::processedTo)).toList()) {
+      var backlog = source.findBacklog(new FindBacklog(0, List.of(part), goal.upTo(), false));
+      if (!backlog.isEmpty()) {
+        return Optional.of(new Behind(part, backlog.waiting().get(0).lastOffset()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A swept event is in no backlog, even if the view has not read it. */
+  private boolean hasNothingLeft(List<Position> open) {
+    var needed = SourceStarts.neededAfter(state, open);
+    return request.isOnlyGroup()
+        ? source.findDeletions(new FindDeletions(0, needed, false)).isEmpty()
+        : open.isEmpty();
+  }
+
+  private boolean mayBeIncomplete() {
+    return Omissions.ofAnyEntity(state).isPresent()
+        || state.gap().acceptedTo() > 0
+        || goal instanceof WaitGoal.Event event
+            && (event.wasGone() || !event.givenUpParts(state).isEmpty());
+  }
+
+  /** Listed skips do not concern {@link WaitGoal.Current}, or each would fail all such waits. */
+  private boolean hasSkipped() {
+    return goal instanceof WaitGoal.Event event
+        && state.skips().count() > 0
+        && new SkipRules(generation.keys(), generation.store())
+            .list().stream().anyMatch(event::mayLack);
+  }
+
+  private Obstacle notStarted(String source, List<Position> positions) {
+    var read = positions.stream().map(it -> it.feed().name()).distinct().limit(10).toList();
+    var text =
+        "No instance has begun to read "
+            + source
+            + " from this event store: it has not started, or the view has another source. So far,"
+            + " the view reads "
+            + (read.isEmpty() ? "nothing" : read)
+            + ".";
+    return new Obstacle(text, asOf, Optional.empty());
+  }
+
+  private Obstacle obstacleOf(Behind behind) {
+    var served = state.header().generation();
+    var awaited =
+        behind.part().instance().map(key -> new InstanceOffset(served, key, behind.neededTo()));
+    return new Obstacle(describe(behind.part(), behind.neededTo()), asOf, awaited);
+  }
+
+  private String describe(Position position, long neededTo) {
+    var feed = position.feed();
+    if (position.instance().isEmpty()) {
+      var slices = "slices " + feed.minSlice() + " to " + feed.maxSlice() + " of ";
+      return "No instance reads " + (feed.isBySlices() ? slices : "") + "\"" + feed.name() + "\".";
+    }
+    var isPaused = state.pauseOf(position.instance()).isPaused();
+    var place =
+        position.offset().isPresent()
+            ? "was at offset " + position.processedTo() + ", and must reach " + neededTo
+            : "has an offset that is no Sequence of this event store";
+    var key = position.instance().get();
+    return isPaused
+        ? "Instance " + key + " is paused. It " + place + "."
+        : "Instance " + key + " " + place + ". It is behind, or its handler keeps failing.";
+  }
+}
