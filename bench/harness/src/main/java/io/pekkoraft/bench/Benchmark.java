@@ -36,6 +36,7 @@ import picocli.CommandLine.Spec;
       "Compares Raft systems on this machine, or measures a scenario of Pekko Raft alone.",
       "`bench/run application --help` describes the main benchmark, which measures entities.",
       "`bench/run views --help` describes the comparison of projections and views.",
+      "`bench/run everyday --help` describes the cost of a write with a view at a low rate.",
       "`bench/run micro [OPTIONS OF JMH]` runs the benchmarks of single rules and formats."
     })
 final class Benchmark implements Callable<Integer> {

@@ -14,12 +14,13 @@ import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 
 /** One account. Unless it has a retention, it keeps every event and saves no snapshots. */
 public final class Account {
+  static final String TYPE = "Account";
   static final String TAG = "deposits";
 
   private Account() {}
 
   static PersistenceId persistenceIdOf(String id) {
-    return PersistenceId.of("Account", id);
+    return PersistenceId.of(TYPE, id);
   }
 
   /** Has 100 characters. */

@@ -14,8 +14,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.projection.Projection;
+import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.EventEnvelope;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
@@ -48,9 +50,7 @@ final class JdbcViewStore implements ViewStore {
     return "jdbc-read-journal";
   }
 
-  @Override
-  public Projection<EventEnvelope<Deposited>> projection(String view, Mode mode)
-      throws SQLException {
+  private void createTable(String view) throws SQLException {
     try (var connection = pool.getConnection();
         var statement = connection.createStatement()) {
       statement.execute(
@@ -58,6 +58,12 @@ final class JdbcViewStore implements ViewStore {
               + view
               + " (id text collate \"C\" primary key, cents bigint not null)");
     }
+  }
+
+  @Override
+  public Projection<EventEnvelope<Deposited>> projection(String view, Mode mode)
+      throws SQLException {
+    createTable(view);
     var id = ProjectionId.of(view, Account.TAG);
     var isTuned = mode == Mode.GROUPED_TUNED || mode == Mode.BATCHED_TUNED;
     var source =
@@ -108,6 +114,28 @@ final class JdbcViewStore implements ViewStore {
     return counters;
   }
 
+  @Override
+  public void startBalances() throws SQLException {
+    createTable(BALANCES);
+    var upsert = UPSERT.formatted(BALANCES);
+    BiConsumer<Session, EventEnvelope<Deposited>> handler =
+        (session, envelope) ->
+            session.upsert(upsert, envelope.persistenceId(), envelope.event().cents());
+    var projection =
+        JdbcProjection.exactlyOnce(
+            ProjectionId.of(BALANCES, Account.TAG),
+            EventSourcedProvider.<Deposited>eventsByTag(system, readJournal(), Account.TAG),
+            this::begin,
+            () -> JdbcHandler.fromFunction(handler),
+            system);
+    system.systemActorOf(ProjectionBehavior.create(projection), BALANCES, Props.empty());
+  }
+
+  @Override
+  public long sumOfBalances() throws SQLException {
+    return readAll(BALANCES).values().stream().mapToLong(Long::longValue).sum();
+  }
+
   Connection connection() throws SQLException {
     return pool.getConnection();
   }
@@ -123,6 +151,16 @@ final class JdbcViewStore implements ViewStore {
   }
 
   record Session(Connection connection) implements JdbcSession {
+    void upsert(String upsert, String key, long cents) {
+      try (var statement = connection.prepareStatement(upsert)) {
+        statement.setString(1, key);
+        statement.setLong(2, cents);
+        statement.executeUpdate();
+      } catch (SQLException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+
     void upsertEach(String upsert, List<EventEnvelope<Deposited>> group) {
       try (var statement = connection.prepareStatement(upsert)) {
         for (var envelope : group) {

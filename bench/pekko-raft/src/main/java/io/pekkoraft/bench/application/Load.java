@@ -15,6 +15,8 @@ record Load(Kind kind, Accounts accounts, int inFlight, int perSecond, int milli
     TIMED_WRITE,
     /** A tagged write, a wait until the view includes it, and a read of its row. */
     WRITE_AND_READ,
+    /** The same with the view of the balances, which has a row for each account. */
+    WRITE_AND_READ_BALANCE,
     /** Only for {@code EventSourcedBehavior}. */
     FILL,
     READ;
@@ -22,7 +24,7 @@ record Load(Kind kind, Accounts accounts, int inFlight, int perSecond, int milli
     /** Of one command. */
     int deposits() {
       return switch (this) {
-        case WRITE, UNTAGGED_WRITE, TIMED_WRITE, WRITE_AND_READ -> 1;
+        case WRITE, UNTAGGED_WRITE, TIMED_WRITE, WRITE_AND_READ, WRITE_AND_READ_BALANCE -> 1;
         case FILL -> 50;
         case READ -> 0;
       };

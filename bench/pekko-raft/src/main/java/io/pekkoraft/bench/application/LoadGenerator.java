@@ -3,6 +3,7 @@ package io.pekkoraft.bench.application;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.bench.application.Account.Balance;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -92,9 +93,13 @@ final class LoadGenerator {
     return (total + NODES - 1 - node) / NODES;
   }
 
-  /** The gaps are random, because equal ones would let the nodes send at the same moments. */
+  /**
+   * The gaps are random, because equal ones would let the nodes send at the same moments. They are
+   * the same in each window, so that all systems get the same number of commands.
+   */
   private void sendAtRate(long perSecond) throws InterruptedException {
     var finished = new Semaphore(0);
+    var gaps = new SplittableRandom(node);
     var sent = 0;
     for (var next = startNanos; next - endNanos < 0; sent++) {
       var due = next;
@@ -107,7 +112,7 @@ final class LoadGenerator {
                 record(due, balance, failure);
                 finished.release();
               });
-      next += (long) (ThreadLocalRandom.current().nextExponential() * 1e9 / perSecond);
+      next += (long) (gaps.nextExponential() * 1e9 / perSecond);
     }
     finished.acquire(sent);
   }

@@ -4,21 +4,20 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
-import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
@@ -33,6 +32,9 @@ import org.apache.pekko.persistence.jdbc.testkit.javadsl.SchemaUtils;
  * Outcome}.
  */
 public final class Node {
+  /** The system property that makes a node count the messages that it sends. */
+  static final String COUNT_MESSAGES = "COUNT_MESSAGES";
+
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private Node() {}
@@ -53,6 +55,8 @@ public final class Node {
     VIEWS,
     /** Answers with the number of the node that leads the first event group, from 0. */
     FIND_LEADER,
+    /** Makes the peer with the position {@code count} the leader of the first event group. */
+    TRANSFER_LEADERSHIP,
     /** Flushes the event stores of all nodes. */
     FLUSH,
     /** Collects the garbage. */
@@ -94,6 +98,7 @@ public final class Node {
    * @param sent null unless the request has ended a load
    * @param ofTask null unless the request had a task
    * @param threads what they have used since the previous outcome
+   * @param messages sent to other nodes since then, by their kind
    * @param elections won by the peers of this node since then, including transfers of leadership
    * @param heapBytes in use at the end, including garbage
    */
@@ -103,15 +108,21 @@ public final class Node {
       Views.Result ofTask,
       long answer,
       Map<String, ThreadUsage.Used> threads,
+      Map<String, Long> messages,
       long elections,
       long heapBytes) {}
 
   public static void main(String[] arguments) throws Exception {
     var number = Integer.getInteger("NODE") - 1;
     var backend = Backend.valueOf(arguments[0]);
-    var system = ActorSystem.create(Behaviors.empty(), "bank");
+    var messages = new MessageCounts();
+    var setup =
+        backend.isRaft() && Boolean.getBoolean(COUNT_MESSAGES)
+            ? ActorSystemSetup.create(Internals.observedTransport(messages::add))
+            : ActorSystemSetup.empty();
+    var system = ActorSystem.create(Behaviors.empty(), "bank", setup);
     try {
-      serve(system, backend, number);
+      serve(system, backend, number, messages);
     } catch (Exception e) {
       e.printStackTrace();
     } finally {
@@ -119,7 +130,8 @@ public final class Node {
     }
   }
 
-  private static void serve(ActorSystem<?> system, Backend backend, int number) throws Exception {
+  private static void serve(
+      ActorSystem<?> system, Backend backend, int number, MessageCounts messages) throws Exception {
     var elections = countElections(system);
     var bank = limitAsks(start(system, backend, number));
     while (bank.ask("first", Account.Get::new)
@@ -143,8 +155,12 @@ public final class Node {
       var answer = 0L;
       switch (request.action()) {
         case LOAD -> {
-          var reads = request.load().kind() == Load.Kind.WRITE_AND_READ;
-          var used = reads ? new RaftViewStore(system).readingAfter(bank) : bank;
+          var used =
+              switch (request.load().kind()) {
+                case WRITE_AND_READ -> new RaftViewStore(system).readingAfter(bank);
+                case WRITE_AND_READ_BALANCE -> new RaftViewStore(system).readingBalanceAfter(bank);
+                default -> bank;
+              };
           sent = send(new LoadGenerator(used, request.load(), number));
         }
         case BEGIN_LOAD -> {
@@ -165,6 +181,7 @@ public final class Node {
           ofTask = request.task().runOn(views);
         }
         case FIND_LEADER -> answer = leader(system);
+        case TRANSFER_LEADERSHIP -> transferLeadership(system, (int) request.count());
         case FLUSH -> flushStateStores(system);
         case COLLECT -> memory.gc();
         case NOTHING -> {}
@@ -179,6 +196,7 @@ public final class Node {
                   ofTask,
                   answer,
                   usage.since(earlier),
+                  messages.drain(),
                   elections.getAndSet(0),
                   memory.getHeapMemoryUsage().getUsed())));
     }
@@ -201,7 +219,7 @@ public final class Node {
     if (backend.isPostgres() && number == 0) {
       SchemaUtils.createIfNotExists(system).toCompletableFuture().join();
     }
-    var key = EntityTypeKey.create(Account.Command.class, "Account");
+    var key = EntityTypeKey.create(Account.Command.class, Account.TYPE);
     var sharding = ClusterSharding.get(system);
     sharding.init(Entity.of(key, context -> new Account.EventSourced(context.getEntityId())));
     return (id, command) -> sharding.entityRefFor(key, id).ask(command::apply, TIMEOUT);
@@ -220,16 +238,16 @@ public final class Node {
             : CompletableFuture.failedFuture(new Overloaded("MAX_ASKS are in flight."));
   }
 
-  /** The nodes are named n1, n2 and so on. */
-  private static int leader(ActorSystem<?> system) throws InterruptedException {
+  /** A node's name ends with its port, whose last digit is the node's number, from 1. */
+  private static int leader(ActorSystem<?> system)
+      throws InterruptedException, ReflectiveOperationException {
     for (var attempt = 0; attempt < 300; attempt++) {
-      // The status is read as JSON, because its class differs between the builds that are compared.
-      CompletionStage<?> status = ClusterMonitor.get(system).status();
-      for (var group : AdminJson.tree(status.toCompletableFuture().join()).get("groups")) {
+      for (var group : Internals.clusterStatus(system).get("groups")) {
         if (group.get("name").asText().equals(RaftStore.groupName(0))) {
           for (var replica : group.get("replicas")) {
             if (replica.get("leader").asBoolean()) {
-              return Integer.parseInt(replica.get("node").asText().substring(1)) - 1;
+              var name = replica.get("node").asText();
+              return Integer.parseInt(name.substring(name.length() - 1)) - 1;
             }
           }
         }
@@ -238,6 +256,16 @@ public final class Node {
       TimeUnit.MILLISECONDS.sleep(100);
     }
     throw new IllegalStateException("The first event group has no leader.");
+  }
+
+  /** Ignores a failed transfer, because the benchmark looks for the leader afterwards. */
+  private static void transferLeadership(ActorSystem<?> system, int peer) {
+    var admin = RaftStore.get(system).groups().get(0).admin();
+    admin
+        .transferLeadership(List.copyOf(admin.peers()).get(peer))
+        .exceptionally(failure -> null)
+        .toCompletableFuture()
+        .join();
   }
 
   /** A snapshot of any group flushes the whole event store of its node. */

@@ -5,11 +5,14 @@ import io.pekkoraft.bench.application.Account.Deposited;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.javadsl.RaftProjection;
+import io.pekkoraft.projection.javadsl.ShardedProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.projection.Projection;
 import org.apache.pekko.projection.ProjectionId;
@@ -19,6 +22,11 @@ import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 /** Views in the event store, which {@link RaftProjection} fills. */
 record RaftViewStore(ActorSystem<?> system) implements ViewStore {
   private static final Duration WAIT = Duration.ofSeconds(30);
+
+  private static final View<Long> BALANCE_VIEW = View.of(BALANCES, Long.class);
+
+  /** The instances of the projection of {@link #BALANCES} that have started on this node. */
+  static final Set<ProjectionId> BALANCE_INSTANCES = ConcurrentHashMap.newKeySet();
 
   public record Counter(long cents) implements CborSerializable {}
 
@@ -72,5 +80,49 @@ record RaftViewStore(ActorSystem<?> system) implements ViewStore {
         .toCompletableFuture()
         .join();
     return counters;
+  }
+
+  @Override
+  public void startBalances() {
+    ShardedProjection.init(
+        system,
+        BALANCES,
+        2,
+        (id, minSlice, maxSlice) -> {
+          BALANCE_INSTANCES.add(id);
+          return RaftProjection.exactlyOnce(
+              id,
+              EventSourcedProvider.<Deposited>eventsBySlices(
+                  system, readJournal(), Account.TYPE, minSlice, maxSlice),
+              BALANCE_VIEW,
+              (rows, envelope) ->
+                  rows.update(
+                      envelope.persistenceId(), 0L, cents -> cents + envelope.event().cents()));
+        });
+  }
+
+  /** Follows each deposit with a wait for the view of the balances, and with a read of its row. */
+  LoadGenerator.Bank readingBalanceAfter(LoadGenerator.Bank bank) {
+    var reader = ViewReader.of(system, BALANCE_VIEW);
+    return (id, command) ->
+        bank.ask(id, command)
+            .thenCompose(
+                balance -> {
+                  var persistenceId = Account.persistenceIdOf(id).id();
+                  var sequenceNr = balance.cents(); // Each deposit has one cent.
+                  return reader
+                      .awaitEvent(persistenceId, sequenceNr, WAIT)
+                      .thenCompose(done -> reader.get(persistenceId))
+                      .thenApply(row -> row.filter(cents -> cents >= balance.cents()))
+                      .thenApply(row -> row.map(found -> balance).orElseThrow());
+                });
+  }
+
+  @Override
+  public long sumOfBalances() {
+    return ViewReader.of(system, BALANCE_VIEW).stream(BALANCE_VIEW.byKey())
+        .runFold(0L, (sum, row) -> sum + row.value(), system)
+        .toCompletableFuture()
+        .join();
   }
 }

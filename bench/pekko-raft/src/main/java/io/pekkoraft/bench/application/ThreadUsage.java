@@ -11,17 +11,24 @@ import java.util.TreeMap;
 
 /** What the threads of this JVM have used so far, by their ids. */
 record ThreadUsage(Map<String, Used> threads) {
+  static final String COMPILERS = "compilers";
   static final String ROCKSDB = "flushes and compactions";
 
   /** The groups of the threads that Java does not list, by the beginning of their names. */
   private static final Map<String, String> NATIVE =
       Map.of(
-          "C1 Comp", "compilers",
-          "C2 Comp", "compilers",
-          "GC Thread", "garbage collection",
-          "G1 ", "garbage collection",
-          "VM Thread", "garbage collection",
-          "rocksdb", ROCKSDB);
+          "C1 Comp",
+          COMPILERS,
+          "C2 Comp",
+          COMPILERS,
+          "GC Thread",
+          "garbage collection",
+          "G1 ",
+          "garbage collection",
+          "VM Thread",
+          "garbage collection",
+          "rocksdb",
+          ROCKSDB);
 
   record Used(String group, long nanos, long allocatedBytes) {
     /** The processor time, if these threads belong to the library or to RocksDB; else 0. */

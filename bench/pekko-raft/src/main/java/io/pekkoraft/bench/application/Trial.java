@@ -202,6 +202,14 @@ final class Trial implements AutoCloseable {
     return costs.window(measured, count, perSecond, micros, delay, failures);
   }
 
+  /** Sends no commands for that long. The costs in the result are totals. */
+  Window measureIdle(Duration time) throws IOException, InterruptedException {
+    var costs = new Costs();
+    TimeUnit.NANOSECONDS.sleep(time.toNanos());
+    costs.add(nodes.askAll(Request.of(Action.NOTHING, 0)));
+    return costs.window(Case.RATE_500, 0, 0, new Histogram(2), 0, Map.of());
+  }
+
   /** Each node reads the events in turn, because one of them may be the leader. */
   Window rebuild(long events) throws IOException {
     var costs = new Costs();
@@ -233,6 +241,15 @@ final class Trial implements AutoCloseable {
   /** The node that leads the first event group, from 0. */
   int leader() throws IOException {
     return (int) nodes.ask(0, Request.of(Action.FIND_LEADER, 0)).answer();
+  }
+
+  /**
+   * Transfers the leadership of the first event group.
+   *
+   * @param peer the position of the successor among the group's peers, from 0
+   */
+  void transferLeadership(int peer) throws IOException {
+    nodes.ask(0, Request.of(Action.TRANSFER_LEADERSHIP, peer));
   }
 
   /** Moves the event stores' data from memory to files. */
@@ -290,6 +307,12 @@ final class Trial implements AutoCloseable {
       var threadMicros = new TreeMap<>(Map.of("PostgreSQL", serverNanos / 1e3 / commands));
       threads.forEach(
           group -> threadMicros.merge(group.group(), group.nanos() / 1e3 / commands, Double::sum));
+      var messages = new TreeMap<String, Double>();
+      for (var outcome : outcomes) {
+        outcome
+            .messages()
+            .forEach((kind, sent) -> messages.merge(kind, sent / commands, Double::sum));
+      }
       var nodeCosts = new ArrayList<Window.NodeCost>();
       for (var pid : nodes.pids()) {
         var own =
@@ -317,6 +340,7 @@ final class Trial implements AutoCloseable {
           Math.max(0, 100.0 * (busy - cpuNanos) / used.wallNanos()),
           packets / commands,
           used.diskSyncs() / commands,
+          messages,
           sum(threads, ThreadUsage.Used::allocatedBytes) / 1024.0 / commands,
           failures,
           sum(outcomes, Outcome::elections),
@@ -328,9 +352,10 @@ final class Trial implements AutoCloseable {
   /**
    * Reads every account. Deposits that have taken effect count as acknowledged from then on.
    *
+   * @return the sum of all balances
    * @throws IllegalStateException unless the balances add up to the deposits
    */
-  void audit(Report report) throws IOException {
+  long audit(Report report) throws IOException {
     for (var accounts : acknowledged.keySet()) {
       var cents =
           sum(
@@ -353,6 +378,7 @@ final class Trial implements AutoCloseable {
       acknowledged.put(accounts, cents);
       unknown.merge(accounts, -surplus, Long::sum);
     }
+    return acknowledged.values().stream().mapToLong(Long::longValue).sum();
   }
 
   List<Long> liveHeapsMib() throws IOException {

@@ -12,6 +12,9 @@ import org.apache.pekko.projection.eventsourced.EventEnvelope;
 interface ViewStore {
   int ROWS = 100_000;
 
+  /** The name of the view of {@link EverydayBenchmark}, which has the balance of each account. */
+  String BALANCES = "balances";
+
   /** How a projection commits. */
   enum Mode {
     EXACTLY_ONCE("exactlyOnce"),
@@ -46,4 +49,9 @@ interface ViewStore {
   CompletionStage<Long> read(String view, String key);
 
   Map<String, Long> readAll(String view) throws SQLException;
+
+  /** Starts the projection of {@link #BALANCES}, which runs until the node stops. */
+  void startBalances() throws SQLException;
+
+  long sumOfBalances() throws SQLException;
 }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -21,7 +22,7 @@ import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.javadsl.CurrentEventsByTagQuery;
 import org.apache.pekko.projection.eventsourced.EventEnvelope;
 
-/** The part of {@link ViewsBenchmark} that runs on a node. */
+/** The part of {@link ViewsBenchmark} and {@link EverydayBenchmark} that runs on a node. */
 final class Views {
   /** One in so many writes is timed, because each of those costs a read. */
   private static final int SAMPLING = 5;
@@ -107,6 +108,40 @@ final class Views {
     public Result runOn(Views node) throws InterruptedException {
       node.following.stopAfter(envelope -> node.followed.get() >= events, Duration.ofSeconds(10));
       return new Result(node.followed.get(), 0, List.of());
+    }
+  }
+
+  /** See {@link ViewStore#startBalances}. */
+  record StartBalances() implements Task {
+    @Override
+    public Result runOn(Views node) throws SQLException {
+      node.store.startBalances();
+      return Result.NONE;
+    }
+  }
+
+  /** Counts the instances of the projection of the balances that have started on the node. */
+  record CountBalanceInstances() implements Task {
+    @Override
+    public Result runOn(Views node) {
+      return new Result(RaftViewStore.BALANCE_INSTANCES.size(), 0, List.of());
+    }
+  }
+
+  /** Fails unless the rows of the view of the balances add up to that sum within 30 s. */
+  record VerifyBalances(long cents) implements Task {
+    @Override
+    public Result runOn(Views node) throws SQLException, InterruptedException {
+      var sum = node.store.sumOfBalances();
+      for (var seconds = 0; sum < cents && seconds < 30; seconds++) {
+        TimeUnit.SECONDS.sleep(1);
+        sum = node.store.sumOfBalances();
+      }
+      if (sum != cents) {
+        throw new IllegalStateException(
+            "The view has " + sum + " cents, but the accounts have " + cents + ".");
+      }
+      return Result.NONE;
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.Map;
  * @param others the same for all other processes, and the time that a hypervisor took
  * @param packets TCP segments of the whole machine, including pure acknowledgements
  * @param syncs disk flushes of the whole machine
+ * @param messages between the nodes, by their kind; empty unless {@link MessageCounts} is in use
  * @param failures by the name of their class
  * @param heapMib of the node that uses most at the end, including garbage
  * @param commands the successful ones
@@ -33,6 +34,7 @@ record Window(
     double others,
     double packets,
     double syncs,
+    Map<String, Double> messages,
     double allocatedKib,
     Map<String, Long> failures,
     long elections,
