@@ -2,6 +2,7 @@ package io.pekkoraft.internal.cluster.downing;
 
 import io.pekkoraft.internal.cluster.downing.rules.DowningNode;
 import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.AbstractActorWithTimers;
@@ -29,7 +30,9 @@ public final class DowningActor extends AbstractActorWithTimers {
    * @param cluster is called inside the actor, because Pekko Cluster creates it while it starts
    */
   public static Props props(Supplier<Members> cluster) {
-    return Props.create(DowningActor.class, () -> new DowningActor(cluster.get()));
+    return Props.create(DowningActor.class, () -> new DowningActor(cluster.get()))
+        // Without this, Pekko would use the default dispatcher, which the application may block.
+        .withDispatcher(RaftDispatchers.TIMERS_ID);
   }
 
   private DowningActor(Members cluster) {

@@ -34,6 +34,9 @@ public final class RaftDispatchers {
   public static final DispatcherSelector PROJECTIONS =
       DispatcherSelector.fromConfig(PROJECTIONS_ID);
 
+  /** The dispatcher of {@link #timers}. */
+  public static final String TIMERS_ID = "pekko.actor.internal-dispatcher";
+
   private RaftDispatchers() {}
 
   public static ExecutionContextExecutor peers(ActorSystem<?> system) {
@@ -69,9 +72,7 @@ public final class RaftDispatchers {
    * blocked. It is the dispatcher of Pekko's own actors.
    */
   public static ExecutionContextExecutor timers(ActorSystem<?> system) {
-    return system
-        .dispatchers()
-        .lookup(DispatcherSelector.fromConfig("pekko.actor.internal-dispatcher"));
+    return system.dispatchers().lookup(DispatcherSelector.fromConfig(TIMERS_ID));
   }
 
   /**
