@@ -224,6 +224,12 @@ final class DowningProcess implements Environment {
   }
 
   @Override
+  public boolean answersPings(NodeIncarnation member) {
+    var other = Integer.parseInt(member.address());
+    return other == host || cluster.reaches(host, other);
+  }
+
+  @Override
   public long processUid() {
     return self.uid();
   }

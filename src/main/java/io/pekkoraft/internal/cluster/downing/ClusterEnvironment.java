@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
@@ -36,6 +37,9 @@ final class ClusterEnvironment implements Environment {
   private final ClusterClock clock;
   private final Consumer<byte[]> inbox;
 
+  /** Each tick needs the addresses of all members, and parsing them is a large part of its cost. */
+  private final Map<String, Address> parsedAddresses = new WeakHashMap<>();
+
   /**
    * @param inbox receives the messages for this node, on any thread
    */
@@ -50,6 +54,10 @@ final class ClusterEnvironment implements Environment {
 
   private ClusterPlacement placement() {
     return downing.placement().orElseThrow();
+  }
+
+  private Address addressOf(NodeIncarnation node) {
+    return parsedAddresses.computeIfAbsent(node.address(), text -> node.parsedAddress());
   }
 
   private RaftNode transport() {
@@ -139,13 +147,18 @@ final class ClusterEnvironment implements Environment {
   }
 
   @Override
+  public boolean answersPings(NodeIncarnation member) {
+    return transport().isReachable(addressOf(member));
+  }
+
+  @Override
   public long processUid() {
     return transport().uid();
   }
 
   @Override
   public ProcessState processOf(NodeIncarnation node, long processUid) {
-    var address = node.parsedAddress();
+    var address = addressOf(node);
     if (transport().uidOf(address).equals(Optional.of(processUid))) {
       return ProcessState.RUNNING;
     }
@@ -162,7 +175,7 @@ final class ClusterEnvironment implements Environment {
 
   @Override
   public void send(NodeIncarnation member, Grant grant) {
-    send(member.parsedAddress(), grant);
+    send(addressOf(member), grant);
   }
 
   private void send(Address node, LeaseMessage message) {

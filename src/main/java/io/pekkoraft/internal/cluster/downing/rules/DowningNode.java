@@ -178,9 +178,7 @@ public final class DowningNode {
       hasDownedSelf = true;
       environment.downSelf(reason.get());
     } else if (table.isPresent()) {
-      if (ticks++ % TICKS_PER_RENEWAL == 0 || members.stream().anyMatch(this::isEvicted)) {
-        renew(members, now);
-      }
+      renewIfDue(members, now);
       downStopped(members, now);
       proposeEvictions(members, now);
     }
@@ -223,6 +221,32 @@ public final class DowningNode {
     return lease.remainingNanos(now) == 0
         ? Optional.of("no quorum of the group " + PlacementTable.GROUP + " has renewed its lease")
         : Optional.empty();
+  }
+
+  /**
+   * Renewals have two purposes: they extend the lease, and the grants bring the voters' findings,
+   * for which a failover waits. So a node renews often while any member may have failed, and
+   * otherwise only as often as the lease needs.
+   */
+  private void renewIfDue(List<MemberState> members, long now) {
+    var isDue = ticks++ % TICKS_PER_RENEWAL == 0;
+    if (members.stream().anyMatch(this::isEvicted)) {
+      renew(members, now);
+    } else if (isDue
+        && lease.needsNoRenewal(now)
+        && members.stream().allMatch(this::seemsHealthy)) {
+      lease.onRenewalSkipped(now);
+    } else if (isDue) {
+      renew(members, now);
+    }
+  }
+
+  /** The pings notice a failure within 400 ms, and Pekko's heartbeats only after seconds. */
+  private boolean seemsHealthy(MemberState member) {
+    return member.status() == Status.UP
+        && member.isReachable()
+        && member.answers()
+        && environment.answersPings(member.node());
   }
 
   private void renew(List<MemberState> members, long now) {

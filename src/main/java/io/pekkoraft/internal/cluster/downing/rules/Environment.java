@@ -47,6 +47,9 @@ public interface Environment {
   /** Proposes an eviction, which takes effect only if it gets this {@link Eviction#number}. */
   CompletionStage<?> evict(long number, NodeIncarnation member, Reason reason);
 
+  /** Whether the transport reaches a process at the member's address, or that is this node. */
+  boolean answersPings(NodeIncarnation member);
+
   long processUid();
 
   ProcessState processOf(NodeIncarnation node, long processUid);

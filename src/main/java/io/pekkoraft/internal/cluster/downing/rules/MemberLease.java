@@ -20,6 +20,9 @@ final class MemberLease {
   /** A lease lasts for this many of the longest recent gaps between renewals. */
   private static final int GAPS_PER_LEASE = 4;
 
+  /** A renewal is never skipped once this part of the configured lease has passed. */
+  private static final int SKIPPED_PART_OF_LEASE = 10;
+
   private final DowningSettings settings;
 
   /** The latest grant of each voter, by the number of its data directory. */
@@ -35,6 +38,9 @@ final class MemberLease {
 
   /** When the latest renewal was sent that a quorum has answered. */
   private long renewedAt;
+
+  /** When the member last skipped a renewal. The time before that does not count as a delay. */
+  private long skippedAt;
 
   /** When the member must stop. Once the lease is held, it never decreases. */
   private long endsAt;
@@ -71,7 +77,8 @@ final class MemberLease {
     var renewed = reached(Grant::sentAt);
     if (renewed > renewedAt) {
       // A new member begins with the longest lease, because a starting JVM is slow.
-      gaps.add(Duration.ofNanos(isHeld ? now - renewedAt : settings.maxLeaseNanos()), now);
+      var gap = isHeld ? now - Math.max(renewedAt, skippedAt) : settings.maxLeaseNanos();
+      gaps.add(Duration.ofNanos(gap), now);
       renewedAt = renewed;
       var end = reached(last -> last.sentAt() + last.leaseNanos());
       if (end > now) {
@@ -103,6 +110,22 @@ final class MemberLease {
       hasUsedGrace = true;
       endsAt = Math.max(endsAt, now + settings.lease().toNanos());
     }
+  }
+
+  /**
+   * Whether a quorum has granted the lease very recently, and no voter has reported a finding. Even
+   * with a long lease, the renewals must stay frequent enough to count as recent at the voters.
+   */
+  boolean needsNoRenewal(long now) {
+    var limit =
+        Math.min(settings.lease().toNanos() / SKIPPED_PART_OF_LEASE, DowningNode.RECENT_NANOS / 4);
+    return isHeld
+        && now - renewedAt < limit
+        && quorum.voters().stream().allMatch(voter -> findingsOf(voter, now).equals(Findings.NONE));
+  }
+
+  void onRenewalSkipped(long now) {
+    skippedAt = now;
   }
 
   long nanosToRequest(long now) {

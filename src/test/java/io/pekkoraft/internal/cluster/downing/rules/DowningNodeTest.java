@@ -33,6 +33,9 @@ class DowningNodeTest implements Environment {
   private final List<NodeIncarnation> downed = new ArrayList<>();
   private List<MemberState> members;
   private Map<NodeIncarnation, Boolean> overrides = Map.of();
+  private final List<Renewal> renewals = new ArrayList<>();
+  private boolean othersAnswerPings = true;
+  private boolean losesRenewals;
   private long now;
   private final DowningNode node = new DowningNode(SELF, SETTINGS, this, () -> now);
 
@@ -68,6 +71,79 @@ class DowningNodeTest implements Environment {
     runFor(SECOND);
 
     assertThat(downed).containsExactly(ENDED);
+  }
+
+  @Test
+  @DisplayName("while all members seem healthy, a node renews its lease only every 600 ms")
+  void healthyMembers() {
+    runHealthyFor(Duration.ofSeconds(30));
+
+    assertThat(renewalsWithin(Duration.ofSeconds(6))).isEqualTo(10);
+  }
+
+  @Test
+  @DisplayName("a node renews every 200 ms as soon as a member no longer answers pings")
+  void silentMember() {
+    runHealthyFor(Duration.ofSeconds(30));
+
+    othersAnswerPings = false;
+
+    assertThat(renewalsWithin(Duration.ofMillis(200))).isEqualTo(1);
+    assertThat(renewalsWithin(Duration.ofSeconds(2))).isEqualTo(10);
+  }
+
+  @Test
+  @DisplayName("a node renews every 200 ms while a member is exiting or misses Pekko's heartbeats")
+  void suspectMember() {
+    runHealthyFor(Duration.ofSeconds(30));
+
+    for (var suspect :
+        List.of(
+            member(OTHER, Status.EXITING),
+            new MemberState(OTHER, Status.UP, false, true),
+            new MemberState(OTHER, Status.UP, true, false))) {
+      members = List.of(member(SELF, Status.UP), suspect);
+      assertThat(renewalsWithin(SECOND)).as("%s", suspect).isEqualTo(5);
+    }
+  }
+
+  @Test
+  @DisplayName("a renewal that no quorum has answered is repeated every 200 ms")
+  void unansweredRenewals() {
+    runHealthyFor(Duration.ofSeconds(30));
+
+    losesRenewals = true;
+    runFor(SECOND);
+
+    assertThat(renewalsWithin(Duration.ofSeconds(2))).isEqualTo(10);
+  }
+
+  @Test
+  @DisplayName("skipped renewals do not count as delays, which would lengthen the lease")
+  void skippedRenewalsAreNoDelay() {
+    runHealthyFor(Duration.ofSeconds(30));
+    var sent = renewals.size();
+
+    losesRenewals = true;
+    while (renewals.size() < sent + 4) {
+      runFor(DowningSettings.TICK_INTERVAL);
+    }
+    losesRenewals = false;
+    runFor(SECOND);
+
+    assertThat(renewals.get(renewals.size() - 1).leaseNanos())
+        .isEqualTo(SETTINGS.lease().toNanos());
+  }
+
+  private void runHealthyFor(Duration time) {
+    members = List.of(member(SELF, Status.UP), member(OTHER, Status.UP));
+    runFor(time);
+  }
+
+  private int renewalsWithin(Duration time) {
+    var before = renewals.size();
+    runFor(time);
+    return renewals.size() - before;
   }
 
   private static MemberState member(NodeIncarnation node, Status status) {
@@ -127,6 +203,11 @@ class DowningNodeTest implements Environment {
   }
 
   @Override
+  public boolean answersPings(NodeIncarnation member) {
+    return othersAnswerPings || member.equals(SELF);
+  }
+
+  @Override
   public long processUid() {
     return SELF.uid();
   }
@@ -138,7 +219,10 @@ class DowningNodeTest implements Environment {
 
   @Override
   public void send(int voter, Renewal renewal) {
-    node.receive(renewal);
+    renewals.add(renewal);
+    if (!losesRenewals) {
+      node.receive(renewal);
+    }
   }
 
   @Override
