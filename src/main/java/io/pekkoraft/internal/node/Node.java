@@ -5,6 +5,7 @@ import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.PlacementOperations;
 import io.pekkoraft.internal.cluster.placement.StoreSettings;
+import io.pekkoraft.internal.cluster.placement.cluster.GossipAccelerator;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
@@ -84,6 +85,9 @@ public final class Node implements Extension {
 
     // 4. The peers.
     cluster.startPeers();
+    if (environment.isReal && Placement.isClusterNode(system)) {
+      GossipAccelerator.start(system);
+    }
 
     // 5. Backups, status and health.
     var temporaryFiles =

@@ -92,7 +92,6 @@ public final class DowningConfigCheck {
                   + " then"));
     }
     Stream.of(
-            "gossip-interval",
             "leader-actions-interval",
             "unreachable-nodes-reaper-interval",
             "sharding.retry-interval")
