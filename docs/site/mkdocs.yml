@@ -139,6 +139,7 @@ nav:
       - docs/internals/architecture.md
       - docs/internals/transport.md
       - docs/internals/placement.md
+      - docs/internals/idle.md
       - Design decisions:
           - Overview: docs/internals/decisions.md
           - Event store: docs/internals/decisions/event-store.md

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.transport;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -11,7 +12,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
@@ -218,22 +218,29 @@ public final class PeerAddresses {
    * replace that of a later one.
    */
   public synchronized void refresh() {
-    var clients = indexByString(locators.stream().flatMap(locator -> locator.clients().stream()));
-    allowedClients = clients;
-    discoveredNodes =
-        indexByString(discovered.values().stream().flatMap(members -> members.values().stream()));
+    var clients = new HashMap<String, Address>();
+    var peerNodes = new HashMap<String, Address>();
+    for (var locator : locators) {
+      addByString(clients, locator.clients());
+      addByString(peerNodes, locator.nodes());
+    }
+    var memberNodes = new HashMap<String, Address>();
+    for (var members : discovered.values()) {
+      addByString(memberNodes, members.values());
+    }
     activeClients.removeIf(client -> !clients.containsKey(client.toString()));
-    nodes =
-        indexByString(
-            Stream.of(
-                    locators.stream().flatMap(locator -> locator.nodes().stream()),
-                    announced.values().stream(),
-                    activeClients.stream())
-                .flatMap(all -> all));
+    addByString(peerNodes, announced.values());
+    addByString(peerNodes, activeClients);
+    // These are no immutable maps, whose order differs between JVMs, so that simulations replay.
+    allowedClients = clients;
+    discoveredNodes = memberNodes;
+    nodes = peerNodes;
   }
 
-  /** Not an immutable map, whose order differs between JVMs, so that simulations replay. */
-  private static Map<String, Address> indexByString(Stream<Address> addresses) {
-    return addresses.distinct().collect(Collectors.toMap(Address::toString, node -> node));
+  /** Uses a plain loop, because it runs ten times a second, and too rarely to be compiled soon. */
+  private static void addByString(Map<String, Address> index, Collection<Address> addresses) {
+    for (var address : addresses) {
+      index.put(address.toString(), address);
+    }
   }
 }

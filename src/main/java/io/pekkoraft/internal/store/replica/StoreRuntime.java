@@ -30,7 +30,8 @@ public final class StoreRuntime {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
   private static final String MIN_FREE_SPACE = "pekko-raft.event-store.min-free-space";
   private static final long MIB = 1 << 20;
-  private static final long CHECK_INTERVAL_MILLIS = 250;
+  private static final long SPACE_INTERVAL_MILLIS = 250;
+  private static final long RECLAIM_INTERVAL_MILLIS = 1000;
 
   /**
    * How long applied batches gather for one write. No reply waits for it: the journal has made them
@@ -86,9 +87,9 @@ public final class StoreRuntime {
             isTemporary);
     if (!isTemporary) {
       measureSpace();
-      repeat("space", this::measureSpace);
+      repeat("space", SPACE_INTERVAL_MILLIS, this::measureSpace);
     }
-    repeat("reclaimer", store::reclaimSpace);
+    repeat("reclaimer", RECLAIM_INTERVAL_MILLIS, store::reclaimSpace);
     system
         .classicSystem()
         .registerOnTermination(
@@ -127,9 +128,9 @@ public final class StoreRuntime {
     return write -> writer.schedule(write, LINGER_NANOS, TimeUnit.NANOSECONDS);
   }
 
-  private void repeat(String name, Runnable task) {
+  private void repeat(String name, long intervalMillis, Runnable task) {
     var timer = Executors.newSingleThreadScheduledExecutor(threads(name));
-    timer.scheduleWithFixedDelay(task, 0, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    timer.scheduleWithFixedDelay(task, 0, intervalMillis, TimeUnit.MILLISECONDS);
     pools.add(timer);
   }
 

@@ -33,6 +33,10 @@ import org.slf4j.LoggerFactory;
 final class QuarantineWatch implements Job {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
+
+  /** Applies while the quarantine is empty. Each step lists the directories of all replicas. */
+  private static final Duration QUIET_INTERVAL = Duration.ofSeconds(2);
+
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** How a group is doing without the database in the quarantine. */
@@ -55,6 +59,9 @@ final class QuarantineWatch implements Job {
 
   /** The names of the entries whose replicas this node has got again. */
   private final Set<String> refilled = new TreeSet<>();
+
+  /** Whether the last step has found no stopped replica, and nothing in the quarantine. */
+  private boolean isQuiet;
 
   private Optional<CompletableFuture<List<Finding>>> asking = Optional.empty();
 
@@ -91,11 +98,12 @@ final class QuarantineWatch implements Job {
       }
       findings.join().forEach(this::deleteIfUnneeded);
       pause = INTERVAL;
+      return Next.after(isQuiet ? QUIET_INTERVAL : INTERVAL);
     } catch (StoreException | StorageEngine.Failure e) {
       LOG.warn("The files of a damaged replica could not be read or deleted: {}", e.toString());
       pause = Collections.min(List.of(pause.multipliedBy(2), Scrub.SOON));
+      return Next.after(pause);
     }
-    return Next.after(pause);
   }
 
   private CompletableFuture<List<Finding>> reportAndAsk() {
@@ -105,7 +113,9 @@ final class QuarantineWatch implements Job {
     var stopped = store.replicas().stream().flatMap(replica -> replica.problem().stream());
     var refilling =
         entries.stream().filter(it -> !refilled.contains(it.name())).map(Entry::problem);
-    status.update("engine", stopped.findFirst().or(refilling::findFirst));
+    var problem = stopped.findFirst().or(refilling::findFirst);
+    status.update("engine", problem);
+    isQuiet = entries.isEmpty() && problem.isEmpty();
     return Stages.all(
         entries.stream()
             .filter(it -> !it.isOutvoted() || !refilled.contains(it.name()))

@@ -78,4 +78,9 @@ public final class ThrottledLog {
       log.accept(Level.WARN, warning.get());
     }
   }
+
+  /** Whether the condition of any topic held at its last call of {@link #warnIfLasting}. */
+  public boolean hasLastingCondition() {
+    return !conditionTicks.isEmpty();
+  }
 }

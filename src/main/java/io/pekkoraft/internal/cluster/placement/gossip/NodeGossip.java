@@ -26,12 +26,16 @@ import org.apache.pekko.serialization.SerializationExtension;
 /**
  * Exchanges reports with the other nodes. A request and its reply each carry the sender's report,
  * and its placement table if the receiver needs it. A node is contacted when this node's report has
- * changed, or when its own last report is a second old. Times are in nanoseconds. Not thread-safe.
+ * changed, or when its own last report is a second old; in a steady cluster, 2.5 s. Times are in
+ * nanoseconds. Not thread-safe.
  */
 public final class NodeGossip {
   private static final String SERVICE = "raft-placement";
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
   private static final long REFRESH_AFTER = Duration.ofSeconds(1).toNanos();
+
+  /** Replaces {@link #REFRESH_AFTER} while no report changes. Three fit into the timeout below. */
+  private static final long STEADY_REFRESH_AFTER = Duration.ofMillis(2500).toNanos();
 
   /** A node that answers pings but sends no reports for this long no longer counts as reached. */
   private static final long REPORT_TIMEOUT = Duration.ofSeconds(10).toNanos();
@@ -102,8 +106,13 @@ public final class NodeGossip {
     }
   }
 
-  /** Sends this node's report to those of the contacts that are due. */
-  public void send(Collection<Address> contacts, long now) {
+  /**
+   * Sends this node's report to those of the contacts that are due.
+   *
+   * @param isSteady whether no report has changed for a while, so that refreshes may be rarer
+   */
+  public void send(Collection<Address> contacts, boolean isSteady, long now) {
+    var refreshAfter = isSteady ? STEADY_REFRESH_AFTER : REFRESH_AFTER;
     reports
         .values()
         .removeIf(last -> now - last.receivedAt() > FORGET_AFTER && !answersPings(last.report()));
@@ -111,7 +120,7 @@ public final class NodeGossip {
       var last = Optional.ofNullable(reports.get(contact));
       var isCurrent =
           last.filter(
-                  known -> now - known.receivedAt() < REFRESH_AFTER && answersPings(known.report()))
+                  known -> now - known.receivedAt() < refreshAfter && answersPings(known.report()))
               .isPresent();
       if (informed.add(contact) || !isCurrent) {
         node.call(contact, SERVICE, gossipFor(last.map(LastReport::report)), REQUEST_TIMEOUT)

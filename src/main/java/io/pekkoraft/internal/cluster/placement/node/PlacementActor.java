@@ -82,6 +82,9 @@ import org.slf4j.event.Level;
  *   <li>Start the replicas that the table assigns to this data directory.
  * </ol>
  *
+ * <p>While the cluster is healthy and nothing changes, it does so only once a second ({@link
+ * ReconcilePace}).
+ *
  * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D.
  * D hears of version 8, saves it, and starts an empty peer (the Raft actor of a replica), which the
  * group's leader fills. A later version ends the move, and C deletes its replica.
@@ -118,6 +121,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final NodeRoster roster;
   private final ClusterObserver observer = new ClusterObserver();
   private final DataDirOwners owners = new DataDirOwners();
+  private final ReconcilePace<Inputs> pace = new ReconcilePace<>();
 
   /** The groups whose leader runs on this node. All of them are in {@link #table}. */
   private final SortedSet<String> ledGroups = new TreeSet<>();
@@ -171,6 +175,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       Optional<OwnDataDir> ownDataDir,
       GroupClients groups,
       PekkoCluster cluster) {}
+
+  /** The state from which a tick derives its work on a node that has completed its start. */
+  private record Inputs(
+      Optional<PlacementTable> table,
+      List<ClusterMember> members,
+      List<NodeReport> reached,
+      Set<String> ledGroups,
+      Set<String> machines) {}
 
   public sealed interface Message {}
 
@@ -269,8 +281,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   private Behavior<Message> onTick() {
     log.tick();
+    if (!pace.isDue(inputs(), isWaiting())) {
+      return Behaviors.same();
+    }
     reconcile();
-    gossip.send(contacts, nanoTime());
+    gossip.send(contacts, pace.isSteady(), nanoTime());
     if (!isRefused()) {
       log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(nodes, table, nanoTime()));
     } else if (nodes.self().hasJoined() || since(refusedAtNanos).compareTo(JOIN_TIME) > 0) {
@@ -288,6 +303,23 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       log.warnIfLasting(Topic.REMOVED_PEERS, dataDir.deletionWarning());
     }
     return Behaviors.same();
+  }
+
+  private Inputs inputs() {
+    return new Inputs(
+        table,
+        setup.cluster().members(),
+        gossip.reached(nanoTime()),
+        new TreeSet<>(ledGroups),
+        known.machines().names());
+  }
+
+  /** Whether this node is starting or refused, has a fault, or misses a data directory. */
+  private boolean isWaiting() {
+    return known.problem().isPresent()
+        || log.hasLastingCondition()
+        || !nodes.self().hasJoined()
+        || table.filter(nodes::areAllPresent).isEmpty();
   }
 
   private Behavior<Message> onGossip(GossipReceived message) {
@@ -311,7 +343,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private Behavior<Message> onTableStored(TableStored message) {
     if (adopt(message.table())) {
       reconcile();
-      gossip.send(contacts, nanoTime());
+      gossip.send(contacts, /* isSteady= */ false, nanoTime());
     }
     message.replyTo().tell(Done.done());
     return Behaviors.same();
