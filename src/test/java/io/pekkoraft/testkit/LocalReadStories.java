@@ -36,12 +36,15 @@ public final class LocalReadStories {
 
   /** At 20 events a second, a follower has learned of a commit when the next event arrives. */
   public static void fewEvents(long seed) {
-    assertThat(shareOfLocalReads(seed, LONG_INTERVAL, 200)).isGreaterThan(0.7);
+    assertThat(shareOfLocalReads(seed, LONG_INTERVAL, 200)).isGreaterThan(0.9);
   }
 
-  /** At 200 events a second, the leader sends its entries to one follower only with heartbeats. */
+  /**
+   * At 200 events a second, the leader sends its entries to one follower only with heartbeats. The
+   * follower catches up while the instance collects its next events.
+   */
   public static void manyEvents(long seed) {
-    assertThat(shareOfLocalReads(seed, SHORT_INTERVAL, 200)).isGreaterThan(0.3);
+    assertThat(shareOfLocalReads(seed, SHORT_INTERVAL, 200)).isGreaterThan(0.9);
   }
 
   /** The share of the transactions on the two followers that need no read from the leader. */
@@ -51,6 +54,7 @@ public final class LocalReadStories {
         seed,
         3,
         hosts -> {
+          hosts.useFullPages();
           hosts.settle();
           var load = new ViewLoad(hosts);
           load.startAll();

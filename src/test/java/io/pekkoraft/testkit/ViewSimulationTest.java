@@ -81,7 +81,7 @@ class ViewSimulationTest {
 
   @Test
   @FullTier
-  @DisplayName("at 200 events a second, followers still serve reads")
+  @DisplayName("at 200 events a second, that also holds for a follower that the leader defers")
   void localReadsOfManyEvents() {
     LocalReadStories.manyEvents(1);
   }
