@@ -17,6 +17,7 @@ final class RecoveryMutants {
   private static final String PLACEMENT = "internal/cluster/placement/";
   private static final String OPERATIONS = PLACEMENT + "RecoveryOperations.java";
   private static final String GROUP_CHECK = PLACEMENT + "node/RecoveredGroupCheck.java";
+  private static final String LAST_WRITE = "internal/store/writer/LastCommittedWrite.java";
   private static final String CLEANUP = "internal/ops/repair/CleanupRun.java";
   private static final String SCHEMA = "internal/store/schema/";
 
@@ -63,6 +64,24 @@ final class RecoveryMutants {
                 "Instant::ofEpochMilli",
                 "millis -> Instant.ofEpochMilli(millis + 10_000)")),
         mutant(
+            "a recovery plan shows the time of an uncommitted write",
+            ANNOUNCED,
+            Story.DEPOSED_SURVIVOR,
+            edit(LAST_WRITE, "details.status().commitIndex()", "details.status().lastIndex()")),
+        mutant(
+            "a recovery plan takes a batch for committed that may still have been in flight",
+            ANNOUNCED,
+            Story.COMMITTED_BATCHES,
+            edit(
+                LAST_WRITE,
+                ">= BatchPipeline.MAX_IN_FLIGHT",
+                ">= BatchPipeline.MAX_IN_FLIGHT - 1")),
+        mutant(
+            "a recovery plan shows no recent time after the replica has restarted",
+            ANNOUNCED,
+            Story.DEPOSED_SURVIVOR,
+            edit(LAST_WRITE, ">= BatchPipeline.MAX_IN_FLIGHT", ">= Long.MAX_VALUE")),
+        mutant(
             "a recovery continues from the replica with the oldest data",
             ANNOUNCED,
             Story.UNEQUAL_SURVIVORS,
@@ -95,7 +114,25 @@ final class RecoveryMutants {
             "the empty replica of a move waits for a leader that its group can't elect",
             SERVICE,
             Story.MOVE_WITHOUT_QUORUM,
-            edit(GROUP_CHECK, "isMoveTarget && journal.identity().isEmpty()", "false")));
+            edit(GROUP_CHECK, "isMoveTarget && mayErase", "false && mayErase")),
+        mutant(
+            "the restarted target of a move takes its stored identity for an outdated replica",
+            SERVICE,
+            Story.RESTARTED_MOVE_TARGET,
+            edit(
+                GROUP_CHECK,
+                "identity.filter(PeerIdentity::hasGroup).isEmpty() || generation.founder() == 0",
+                "identity.isEmpty()")),
+        mutant(
+            "the target of a move keeps an outdated replica after the group has completed a move",
+            SERVICE,
+            Story.JOURNAL_OF_MOVE_TARGET,
+            edit(GROUP_CHECK, " || generation.founder() == 0", "")),
+        mutant(
+            "a second recovery may continue from a peer that has never joined a group",
+            SERVICE,
+            Story.OUTDATED_REPLICAS,
+            edit(PLACEMENT + "OutdatedReplicas.java", "it.hasGroup() && ", "")));
   }
 
   private static Stream<Mutant> ofRepairs() {

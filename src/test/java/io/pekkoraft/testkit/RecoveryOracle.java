@@ -113,7 +113,7 @@ final class RecoveryOracle {
   }
 
   /** The time of a wall clock that is never wrong. */
-  private Instant trueTime() {
+  Instant trueTime() {
     return Instant.EPOCH.plusNanos(now());
   }
 
@@ -139,7 +139,8 @@ final class RecoveryOracle {
     }
   }
 
-  private void write(Host host) {
+  /** Sends one write through a host, and records it if it is acknowledged. */
+  void write(Host host) {
     var number = ++lastNumber;
     var group = hosts.anyOf(layout.numbers());
     var id =

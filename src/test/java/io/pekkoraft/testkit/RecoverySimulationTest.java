@@ -31,6 +31,18 @@ class RecoverySimulationTest {
   }
 
   @Test
+  @DisplayName("the target of an unfinished move does not block the recovery after its restart")
+  void restartedMoveTarget() {
+    RecoveryStories.restartedMoveTarget(1);
+  }
+
+  @Test
+  @DisplayName("the time in a plan ignores the uncommitted writes of a deposed leader")
+  void deposedSurvivor() {
+    RecoveryStories.deposedSurvivor(1);
+  }
+
+  @Test
   @DisplayName("a group continues from the remaining replica with the newest data")
   void unequalSurvivors() {
     RecoveryStories.unequalSurvivors(1);

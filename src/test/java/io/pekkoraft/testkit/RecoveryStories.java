@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -183,6 +184,55 @@ public final class RecoveryStories {
         });
   }
 
+  /**
+   * Only the leader survives, after it was cut off and has appended a write that it can't commit.
+   * The others may have acknowledged writes since the partition, so the plan must show an earlier
+   * time. It must still do so after a restart, when the peer has forgotten its commit index.
+   */
+  public static void deposedSurvivor(long seed) {
+    RecoveryOperator.run(
+        seed,
+        3,
+        1,
+        operator -> {
+          var hosts = operator.hosts;
+          var survivor = hosts.lastLeaderOf(Placement.groupName(0));
+          for (var i = 0; i < 6; i++) {
+            operator.oracle.write(survivor);
+            hosts.runFor(Duration.ofMillis(100));
+          }
+          hosts.partition(List.of(survivor));
+          var cutOffAt = operator.oracle.trueTime();
+          hosts.runFor(Duration.ofMillis(10));
+          operator.oracle.write(survivor);
+          hosts.runFor(Duration.ofSeconds(3));
+          var victims = hosts.all().stream().filter(it -> it != survivor).toList();
+          victims.forEach(Host::losePower);
+          operator.giveUp(victims, /* areEmptied= */ false);
+
+          hosts.runFor(Duration.ofSeconds(3)); // The node has not yet shut down as a minority.
+          var beforeRestart = timeInPlan(operator, survivor);
+          survivor.kill();
+          survivor.start();
+          hosts.runFor(Duration.ofSeconds(10));
+          var afterRestart = timeInPlan(operator, survivor);
+
+          assertThat(beforeRestart).isBetween(cutOffAt.minusMillis(101), cutOffAt);
+          assertThat(afterRestart).isBetween(cutOffAt.minusMillis(501), cutOffAt);
+          operator.followGuide();
+        });
+  }
+
+  /** The time that a plan shows for the first event group; null if it shows none. */
+  private static Instant timeInPlan(RecoveryOperator operator, Host server) {
+    var proposal = operator.plan(server, operator.lostNodesKnownTo(server)).orElseThrow();
+    return proposal.plan().groups().stream()
+        .filter(it -> it.name().equals(Placement.groupName(0)))
+        .flatMap(it -> it.lastWrite().stream())
+        .findAny()
+        .orElse(null);
+  }
+
   /** Three of five replicas are lost. Of the other two, only one has the last writes. */
   public static void unequalSurvivors(long seed) {
     RecoveryOperator.run(
@@ -296,6 +346,18 @@ public final class RecoveryStories {
    * a lost replica. The empty replica of that move must not keep the group from being recovered.
    */
   public static void moveWithoutQuorum(long seed) {
+    moveWithoutQuorum(seed, /* restartsTarget= */ false);
+  }
+
+  /**
+   * Like {@link #moveWithoutQuorum(long)}, but the target of the move restarts. Its journal is then
+   * no longer empty, because the peer has stored its identity while it waited to be added.
+   */
+  public static void restartedMoveTarget(long seed) {
+    moveWithoutQuorum(seed, /* restartsTarget= */ true);
+  }
+
+  private static void moveWithoutQuorum(long seed, boolean restartsTarget) {
     RecoveryOperator.run(
         seed,
         5,
@@ -312,6 +374,21 @@ public final class RecoveryStories {
           hosts.await(
               "a replica of the machine group is being moved",
               () -> hosts.table().moves().stream().anyMatch(it -> it.group().equals(group)));
+          if (restartsTarget) {
+            hosts.runFor(Duration.ofSeconds(3));
+            var move =
+                hosts.table().moves().stream()
+                    .filter(it -> it.group().equals(group))
+                    .findFirst()
+                    .orElseThrow();
+            var dataDir = hosts.table().dataDirs().get(move.to()).id();
+            for (var host : hosts.all()) {
+              if (host.dataDirId().equals(dataDir)) {
+                host.kill();
+                host.start();
+              }
+            }
+          }
           operator.followGuide();
         });
   }

@@ -21,13 +21,13 @@ import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.client.EventRouter;
 import io.pekkoraft.internal.store.client.EventServer;
 import io.pekkoraft.internal.store.replica.NodeStore;
-import io.pekkoraft.internal.store.schema.WriteTime;
 import io.pekkoraft.internal.store.scrub.Scrub;
 import io.pekkoraft.internal.store.scrub.ScrubStatus;
 import io.pekkoraft.internal.store.transfer.CheckpointService;
 import io.pekkoraft.internal.store.transfer.Copies;
 import io.pekkoraft.internal.store.writer.EventWriters;
 import io.pekkoraft.internal.store.writer.HybridClock;
+import io.pekkoraft.internal.store.writer.LastCommittedWrite;
 import io.pekkoraft.internal.store.writer.SweepSetup;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
@@ -80,7 +80,8 @@ public final class EventStore {
     }
 
     Placement.Setup placementSetup(int replicas, NodeEnvironment environment) {
-      return new Placement.Setup(groups, replicas, environment.replica, WriteTime::of, raft);
+      return new Placement.Setup(
+          groups, replicas, environment.replica, LastCommittedWrite::timeIn, raft);
     }
   }
 

@@ -109,6 +109,7 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
         .forEach(group -> table.row(group.name(), group.node(), loss(group)));
     if (!plan.groups().isEmpty()) {
       table.print(out());
+      println("A write of a higher term counts as later, even if its index is lower.");
     }
   }
 

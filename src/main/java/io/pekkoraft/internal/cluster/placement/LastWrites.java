@@ -5,12 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
-import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -18,8 +15,11 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Finds the time of the last write in a replica's log, on any node and without a leader. */
-record LastWrites(ActorSystem<?> system, RaftNode node, Function<LogEntry, Optional<Long>> timeOf) {
+/**
+ * Finds the time of the last committed write in a replica's log, on any node and without a leader.
+ */
+record LastWrites(
+    ActorSystem<?> system, RaftNode node, Function<PeerDetails, Optional<Long>> timeOf) {
   private static final String SERVICE = "raft-last-write/1";
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -34,20 +34,12 @@ record LastWrites(ActorSystem<?> system, RaftNode node, Function<LogEntry, Optio
   private CompletionStage<StatusReply<byte[]>> answer(byte[] request) {
     var names = new String(request, UTF_8).split("/");
     return GroupPeers.inspect(system, names[0], PeerId.of(names[1]), ENTRIES, TIMEOUT)
-        .thenApply(details -> details.flatMap(this::lastIn).map(Instant::toString).orElse(""))
+        .thenApply(details -> details.flatMap(timeOf).map(Instant::ofEpochMilli))
+        .thenApply(time -> time.map(Instant::toString).orElse(""))
         .thenApply(time -> StatusReply.success(time.getBytes(UTF_8)));
   }
 
-  private Optional<Instant> lastIn(PeerDetails details) {
-    var tail = new ArrayList<>(details.tail());
-    Collections.reverse(tail);
-    return tail.stream()
-        .flatMap(entry -> timeOf.apply(entry).stream())
-        .findFirst()
-        .map(Instant::ofEpochMilli);
-  }
-
-  /** Empty if the end of the log has no write, or the node does not answer. Never fails. */
+  /** Empty if the end of the log has no such write, or the node does not answer. Never fails. */
   CompletableFuture<Optional<Instant>> of(String group, PeerId peer) {
     var request = (group + "/" + peer).getBytes(UTF_8);
     return CompletableFuture.completedFuture(node.nodeOf(group, peer).orElse(node.address()))

@@ -13,6 +13,7 @@ import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.PeerStorage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.List;
@@ -47,12 +48,13 @@ record OutdatedReplicas(
     var peer = PlacementTable.peerOn(Integer.parseInt(fields[1]));
     var currentId = Long.parseLong(fields[2]);
     return PeerStorage.edit(system, group, peer, groups.settingsOf(group), unchanged -> List.of())
-        .thenApply(journal -> isOutdated(journal, currentId) ? describe(journal) : "")
+        .thenApply(journal -> isOutdated(journal.identity(), currentId) ? describe(journal) : "")
         .thenApply(text -> StatusReply.success(text.getBytes(UTF_8)));
   }
 
-  private static boolean isOutdated(Recovered journal, long currentId) {
-    return journal.identity().filter(it -> it.group().value() != currentId).isPresent();
+  /** A peer that has never joined a group has an identity, but no data to continue from. */
+  static boolean isOutdated(Optional<PeerIdentity> identity, long currentId) {
+    return identity.filter(it -> it.hasGroup() && it.group().value() != currentId).isPresent();
   }
 
   private static String describe(Recovered journal) {

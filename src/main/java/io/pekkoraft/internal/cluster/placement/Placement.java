@@ -11,7 +11,7 @@ import io.pekkoraft.internal.core.common.settings.LogSize;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
-import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
@@ -41,14 +41,15 @@ public interface Placement {
    *     the journal
    * @param replicas the number of peers of each group at the first start of a cluster
    * @param machine creates the state machine of an event group's peer
-   * @param timeOf when the data in a log entry was written, in milliseconds since 1970
+   * @param timeOf finds the time of the last committed write at the end of a peer's log, in
+   *     milliseconds since 1970
    * @param raft its sizes of the log may be {@code auto}; see {@link LogSize#sharedAmong}
    */
   record Setup(
       int groups,
       int replicas,
       Supplier<MovableStateMachine<?>> machine,
-      Function<LogEntry, Optional<Long>> timeOf,
+      Function<PeerDetails, Optional<Long>> timeOf,
       PeerSettings raft) {
     /** For a cluster without the journal, which has only the placement group and machine groups. */
     public static Setup withoutEventGroups(int replicas, PeerSettings raft) {
@@ -56,7 +57,7 @@ public interface Placement {
           () -> {
             throw new IllegalStateException("A node without the journal has no event groups.");
           };
-      return new Setup(0, replicas, none, entry -> Optional.empty(), raft);
+      return new Setup(0, replicas, none, details -> Optional.empty(), raft);
     }
   }
 

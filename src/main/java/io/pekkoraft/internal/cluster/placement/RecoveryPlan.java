@@ -24,9 +24,10 @@ public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups
    * @param name the name of the group
    * @param node the node of the replica from which it continues
    * @param last the end of that replica's log; empty if no replica is left, so that the group
-   *     starts empty
-   * @param lastWrite the timestamp of the last event or durable state in its log; empty if none is
-   *     near the end of the log
+   *     starts empty. The replica lacks all writes of higher terms, even those with lower indexes
+   * @param lastWrite the timestamp of the last event or durable state that the replica knows to be
+   *     committed; empty if none is near the end of its log. Unless it is damaged, the replica has
+   *     every write that was acknowledged before this time
    * @param damaged whether the replica itself has lost data
    */
   public record Group(

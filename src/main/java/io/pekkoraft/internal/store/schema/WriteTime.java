@@ -1,24 +1,17 @@
 package io.pekkoraft.internal.store.schema;
 
-import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.store.replica.ReplicaSerializer;
+import io.pekkoraft.internal.store.replica.Mutations;
 import java.util.ArrayList;
 import java.util.Optional;
 
-/** Dates a log entry, which has no time of its own. */
+/** Dates a batch by the timestamps of the data that it writes. */
 public final class WriteTime {
   private WriteTime() {}
 
-  /** The newest timestamp of the events and durable states in an entry, if it has any. */
-  public static Optional<Long> of(LogEntry entry) {
+  /** The newest timestamp of the events and durable states in a batch, if it has any. */
+  public static Optional<Long> of(Mutations batch) {
     var times = new ArrayList<Long>();
-    ReplicaSerializer.batchIn(entry)
-        .ifPresent(
-            batch ->
-                batch
-                    .mutations()
-                    .forEach(
-                        (key, value) -> timestampOf(key, value).ifPresent(times::add), key -> {}));
+    batch.forEach((key, value) -> timestampOf(key, value).ifPresent(times::add), key -> {});
     return times.stream().max(Long::compare);
   }
 

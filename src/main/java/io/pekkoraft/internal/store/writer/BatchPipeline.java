@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * @param <W> a write that waits for its batch
  */
 final class BatchPipeline<W> {
-  /** Bounds the bytes in flight. */
+  /**
+   * Bounds the bytes in flight. {@link LastCommittedWrite} relies on this limit, also for the logs
+   * that earlier releases have written, so it must never be lowered.
+   */
   static final int MAX_IN_FLIGHT = 4;
 
   /** With fewer writes in flight, the group is not busy, and the latency of each matters more. */

@@ -10,9 +10,11 @@ import io.pekkoraft.internal.core.group.MovableStateMachine;
 import io.pekkoraft.internal.core.group.NewGroup;
 import io.pekkoraft.internal.core.group.PeerStorage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -119,7 +121,23 @@ final class RecoveredGroupCheck {
                 isFounder || belongsTo(journal, id)
                     ? CompletableFuture.completedStage(true)
                     : eraseIfExpendable(
-                        group, peer, id, isMoveTarget && journal.identity().isEmpty()));
+                        group,
+                        peer,
+                        id,
+                        isMoveTarget && mayEraseWithoutLeader(journal.identity(), generation)));
+  }
+
+  /**
+   * Whether the target of a move may erase a journal that does not belong to the current group, and
+   * start, although that group has no leader. If the group has lost its quorum, the next recovery
+   * needs the status of this peer, so waiting for a leader would block that recovery forever.
+   *
+   * <p>A peer that has not joined a group has no data, even if an earlier start has stored its
+   * identity. An outdated replica is no longer needed once the current group has completed a move.
+   */
+  static boolean mayEraseWithoutLeader(
+      Optional<PeerIdentity> identity, RecoveryGeneration generation) {
+    return identity.filter(PeerIdentity::hasGroup).isEmpty() || generation.founder() == 0;
   }
 
   /**
@@ -155,13 +173,12 @@ final class RecoveredGroupCheck {
    * An outdated replica is kept until the new group has a leader, because it may be the last copy
    * of the data.
    *
-   * @param isNew whether a move adds the peer, and its journal is still empty. Such a peer does not
-   *     wait for a leader: if the group has lost its quorum, the recovery needs the peer's status
+   * @param atOnce whether to erase without waiting for a leader: see {@link #mayEraseWithoutLeader}
    */
   private CompletionStage<Boolean> eraseIfExpendable(
-      String group, PeerId peer, GroupId id, boolean isNew) {
+      String group, PeerId peer, GroupId id, boolean atOnce) {
     CompletionStage<Boolean> isExpendable =
-        isNew ? CompletableFuture.completedStage(true) : isLed(group, id);
+        atOnce ? CompletableFuture.completedStage(true) : isLed(group, id);
     return isExpendable.thenCompose(
         erases ->
             erases
