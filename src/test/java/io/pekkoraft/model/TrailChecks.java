@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Compares the view of {@link Trail} with the model, while no client writes. */
@@ -52,8 +53,20 @@ record TrailChecks(Nodes nodes, Model model) {
     var id = history.entity().persistenceId();
     var events = applied(history);
     var last = events.get(events.size() - 1).sequenceNr();
-    nodes.ask(node -> await(reader(node).awaitEvent(id, last, WAIT)));
+    nodes.ask(node -> awaitEvent(reader(node), id, last));
     requireAll(history, row(history));
+  }
+
+  /** A view with an accepted gap can't promise the earlier events of a sensor, and says so. */
+  private Done awaitEvent(ViewReader<Trail> reader, String id, long sequenceNr) throws Exception {
+    try {
+      return await(reader.awaitEvent(id, sequenceNr, WAIT));
+    } catch (ExecutionException e) {
+      if (model.hasGivenUpEvents() && e.getMessage().contains("Use awaitCurrent")) {
+        return await(reader.awaitCurrent(Set.of(Type.SENSOR.name()), WAIT));
+      }
+      throw e;
+    }
   }
 
   /** Requires that a row, which may be behind, has only events of its sensor, once and in order. */
