@@ -100,7 +100,7 @@ final class LedgerReads {
   }
 
   /**
-   * @param awaited the wait must fail if the view does not get this event
+   * @param awaited the wait must fail if the view does not get this event, or skips an earlier one
    */
   private void readAfter(
       Function<ViewReader<Ledger>, CompletionStage<?>> wait,
@@ -119,8 +119,11 @@ final class LedgerReads {
             awaited.ifPresent(
                 event ->
                     assertThat(generations)
-                        .withFailMessage("A wait has ended without %s.", event)
-                        .anyMatch(it -> it.hasApplied(event) || it.ignored.contains(event)));
+                        .withFailMessage("A wait has ended without %s or an earlier event.", event)
+                        .anyMatch(
+                            it ->
+                                (it.hasApplied(event) || it.ignored.contains(event))
+                                    && !hasSkippedUpTo(event, it)));
             readRows(rows -> requireAll("A read that has waited", events, rows, served));
           }
         });
@@ -135,11 +138,17 @@ final class LedgerReads {
     var mayLack =
         oracle.since(served).stream()
             .anyMatch(
-                it -> !it.endangered.isEmpty() || awaited.filter(it.skipped::contains).isPresent());
+                it ->
+                    !it.endangered.isEmpty()
+                        || awaited.filter(event -> hasSkippedUpTo(event, it)).isPresent());
     return cause instanceof TimeoutException && expectsDelays
             || cause instanceof IllegalStateException && mayLack
         ? CompletableFuture.completedStage(false)
         : CompletableFuture.failedStage(failure);
+  }
+
+  private boolean hasSkippedUpTo(Event event, Generation generation) {
+    return history.upTo(event.ref).anyMatch(generation.skipped::contains);
   }
 
   private void readRows(Consumer<Map<String, Ledger>> check) {
