@@ -38,7 +38,7 @@ public final class ProjectionRequestFormat {
           .add("register-projection/3", Register.class)
           .add("claim-slices/1", ClaimSlices.class, DONE)
           .add("retire-instance/1", RetireInstance.class)
-          .add("commit-projection/3", Commit.class)
+          .add("commit-projection/4", Commit.class)
           .add("backfill-indexes/1", Backfill.class)
           .add("pause-projection/1", SetPaused.class)
           .add("rebuild-view/2", ChangeRebuild.class)

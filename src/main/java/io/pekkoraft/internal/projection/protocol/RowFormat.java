@@ -104,7 +104,8 @@ final class RowFormat {
         .number(reservation.waitingSince())
         .number(reservation.madeAt())
         .number(reservation.duration())
-        .number(transaction.version());
+        .number(transaction.version())
+        .list(transaction.tables(), RecordOutput::text);
   }
 
   static Transaction readTransaction(RecordInput in) {
@@ -115,7 +116,8 @@ final class RowFormat {
         in.list(RowFormat::readRangeRead),
         in.list(RowFormat::readChange),
         new Reservation(in.number(), in.number(), in.number(), in.number()),
-        in.integer());
+        in.integer(),
+        in.list(RecordInput::text));
   }
 
   private static void writeChange(RecordOutput out, RowChange change) {

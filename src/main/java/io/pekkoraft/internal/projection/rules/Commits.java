@@ -255,7 +255,8 @@ final class Commits {
           row.key(),
           row.value().map(it -> new Stored(revision, it, row.indexKeys(), transaction.version())));
     }
-    return withNewNumbers(changes.isEmpty() ? view : view.withLastWriter(run));
+    var next = withNewNumbers(changes.isEmpty() ? view : view.withLastWriter(run));
+    return transaction.tables().isEmpty() ? next : next.writtenWithOnly(transaction.tables());
   }
 
   private Bytes pastDeletedRows(Bytes position, List<RowChange> changes) {

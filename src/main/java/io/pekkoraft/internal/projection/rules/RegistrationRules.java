@@ -67,13 +67,6 @@ record RegistrationRules(StoredGeneration generation) {
     var next = state.view().orElse(ViewState.EMPTY);
     var hasBegun =
         !next.tables().isEmpty() && state.offsets().stream().anyMatch(it -> it.value().isPresent());
-    var declared = request.tables().stream().map(Table::name).toList();
-    for (var table : next.tables()) {
-      if (hasBegun && !declared.isEmpty() && !declared.contains(table.name())) {
-        next =
-            next.with(new Table(table.name(), table.keyType(), true, table.rows(), table.bytes()));
-      }
-    }
     for (var table : request.tables()) {
       var known = next.table(table.name());
       if (known.isEmpty()) {

@@ -219,6 +219,7 @@ public final class ProjectionRequests {
    * @param changes at most one for a key
    * @param reservation is made after a conflict, unless its duration is 0
    * @param version of the view in the release that has made the changes
+   * @param tables the names of the tables that this release declares; empty for an operator
    */
   public record Transaction(
       Optional<String> instance,
@@ -227,7 +228,19 @@ public final class ProjectionRequests {
       List<RangeRead> ranges,
       List<RowChange> changes,
       Reservation reservation,
-      int version) {
+      int version,
+      List<String> tables) {
+
+    public Transaction(
+        Optional<String> instance,
+        List<String> indexes,
+        List<RowRead> reads,
+        List<RangeRead> ranges,
+        List<RowChange> changes,
+        Reservation reservation,
+        int version) {
+      this(instance, indexes, reads, ranges, changes, reservation, version, List.of());
+    }
 
     public Transaction(
         Optional<String> instance,

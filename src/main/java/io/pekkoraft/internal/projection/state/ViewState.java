@@ -169,6 +169,22 @@ public record ViewState(
     return withIndexes(new Indexes(ids, complete, backfillFrom, offset, indexes.failedRows()));
   }
 
+  /**
+   * The state after a release with these tables has processed events, which all other tables then
+   * lack. The start of a release can't decide that, because two releases may both start before the
+   * first event.
+   */
+  public ViewState writtenWithOnly(List<String> declared) {
+    var next = this;
+    for (var table : tables) {
+      if (!table.lacksEvents() && !declared.contains(table.name())) {
+        next =
+            next.with(new Table(table.name(), table.keyType(), true, table.rows(), table.bytes()));
+      }
+    }
+    return next;
+  }
+
   /** Adds a table, or replaces the one with its name. */
   public ViewState with(Table table) {
     var others = tables.stream().filter(it -> !it.name().equals(table.name()));

@@ -155,7 +155,8 @@ final class RowBuffer {
         ranges.stream().flatMap(range -> range.reads.stream()).toList(),
         changes.all().stream().sorted(Comparator.comparing(RowChange::key)).toList(),
         reservation,
-        codec.view.version());
+        codec.view.version(),
+        codec.tableNames);
   }
 
   RuntimeException tooLarge() {

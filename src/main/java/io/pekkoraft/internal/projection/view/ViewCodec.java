@@ -21,6 +21,8 @@ final class ViewCodec {
   /** Sorted, so that their order in the declaration does not matter. */
   final List<String> indexIds;
 
+  final List<String> tableNames;
+
   private final Map<String, RowCodec<?>> tables = new LinkedHashMap<>();
 
   ViewCodec(ApplicationValues values, View<?> view) {
@@ -32,6 +34,7 @@ final class ViewCodec {
     this.view = view;
     this.values = values;
     this.indexIds = ViewWriter.indexIdsOf(view);
+    this.tableNames = view.tables().stream().map(ViewTable::name).toList();
     view.tables()
         .forEach(
             it -> tables.put(it.name(), new RowCodec<>(values, view.name(), it, indexFailures)));

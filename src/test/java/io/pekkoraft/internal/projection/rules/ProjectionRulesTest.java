@@ -19,7 +19,9 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.TestRows;
+import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.projection.state.ViewState.Reservation;
+import io.pekkoraft.internal.projection.state.ViewState.Table;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.Feed;
@@ -109,6 +111,40 @@ class ProjectionRulesTest {
     expectNoChange(twin, Outcome.OFFSET_MOVED);
     group.execute(prepare("a", "row"));
     expectNoChange(commit, Outcome.OFFSET_MOVED);
+  }
+
+  @Test
+  @DisplayName("a table lacks the events of a release without it, even if both start before any")
+  void tableAddedBeforeFirstEvent() {
+    var tables = List.of(new Table("", "text"), new Table("added", "text"));
+    group.execute(
+        new Register(NAME, 0, "b", Optional.of(List.of()), List.of(), Release.NONE, tables));
+
+    commitWithTables("b", "", "added");
+    assertThat(state().view().orElseThrow().tables()).noneMatch(Table::lacksEvents);
+    commitWithTables("a", "");
+
+    assertThat(state().view().orElseThrow().tables())
+        .filteredOn(Table::lacksEvents)
+        .extracting(Table::name)
+        .containsExactly("added");
+  }
+
+  /** Commits an event for which the handler has changed nothing. */
+  private void commitWithTables(String instance, String... tables) {
+    var transaction =
+        new Transaction(
+            Optional.of(instance),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            NO_RESERVATION,
+            0,
+            List.of(tables));
+    var offsets = prepare(instance, "row").offsets();
+    assertThat(group.execute(new Commit(NAME, 0, offsets, Optional.of(transaction))))
+        .isEqualTo(Outcome.COMMITTED);
   }
 
   @Test

@@ -211,7 +211,8 @@ class RequestFormatTest {
             List.of(new RangeRead(range, Optional.of(TestRows.utf8("x")), 0, 0)),
             List.of(TestRows.put("a", "1", "x"), TestRows.put("b", "2", "y"), TestRows.delete("c")),
             new Reservation(2, 3, 4, 5),
-            0);
+            0,
+            List.of("", "t"));
     var tag = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
     var indexed = new IndexedRow("a", 6, List.of(TestRows.utf8("z")));
     Stream.<EventRequest<?>>of(
