@@ -69,6 +69,7 @@ final class Mutants {
             SliceMutants.all(),
             SourceMutants.all(),
             LedgerMutants.all(),
+            CustomerViewMutants.all(),
             WaitMutants.all(),
             ViewMutants.all(),
             TableMutants.all())

@@ -6,6 +6,8 @@ import io.pekkoraft.internal.store.writer.FencingStories;
 import io.pekkoraft.lock.LockChaos;
 import io.pekkoraft.lock.LockStories;
 import io.pekkoraft.testkit.ArchiveStories;
+import io.pekkoraft.testkit.CustomerViewChaos;
+import io.pekkoraft.testkit.CustomerViewStories;
 import io.pekkoraft.testkit.DisasterStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
@@ -185,6 +187,13 @@ enum Story implements LongFunction<String> {
   SWITCHOVER(1, new UnitTests("projection.view.SwitchoverTest")),
   LEDGERS(12, seed -> LedgerChaos.run(seed)),
   SECOND_RELEASE(5, LedgerStories::secondRelease),
+  CUSTOMER_VIEWS(5, seed -> CustomerViewChaos.run(seed)),
+  BACKLOG_OF_TWO_TYPES(12, CustomerViewStories::backlogOfTwoTypes),
+  PARTLY_REJECTED_VIEW(2, CustomerViewStories::partlyRejectedView),
+  VIEWS_AFTER_ERASURE(2, CustomerViewStories::viewsAfterErasure),
+  SKIPPED_LAST_EVENT(2, CustomerViewStories::skippedLastEvent),
+  ERASURE_DURING_ROLLOUT(2, CustomerViewStories::erasureDuringRollout),
+  WAITS_BEHIND_LOST_EVENTS(2, CustomerViewStories::waitsBehindLostEvents),
   LAGGING_SURVIVOR(3, RecoveryStories::laggingSurvivor),
   UNEQUAL_SURVIVORS(3, RecoveryStories::unequalSurvivors),
   OUTDATED_RECOVERY_PLAN(1, RecoveryStories::outdatedPlan),

@@ -34,6 +34,7 @@ enum RandomSimulation {
   SHELVES(2, ShelfLoad::chaos),
   UPKEEP(3, UpkeepStories::chaos),
   LEDGERS(4, LedgerChaos::run),
+  CUSTOMER_VIEWS(4, CustomerViewChaos::run),
   ARCHIVE_ON_HOSTS(3, ArchiveStories::chaos),
   LOST_QUORUM(3, RecoveryStories::chaos),
   REPAIR_COMMANDS(2, RepairCommandStories::chaos),

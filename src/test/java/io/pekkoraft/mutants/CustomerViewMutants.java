@@ -1,0 +1,81 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/**
+ * Mutants that show that each rule of {@code CustomerViewOracle}, which sees only the public API,
+ * would notice a broken promise. Unit tests catch more mutants of the same code.
+ */
+final class CustomerViewMutants {
+  private static final String EXACT =
+      "own: a view is the fold of its events, or says that it is not";
+  private static final String HONEST = "own: a view is called incomplete only with a cause";
+  private static final String ERASED =
+      "own: after an erasure, no table has a row that the handler would have deleted";
+  private static final String OWN_WRITE =
+      "own: a read after a wait has the event, and the earlier ones of its entity";
+  private static final String ORDER = "internal/projection/runtime/SourceOrder.java";
+  private static final String WAIT_RULES = "internal/projection/rules/WaitRules.java";
+
+  private CustomerViewMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "customers: the order of a source is not verified",
+            EXACT,
+            Story.BACKLOG_OF_TWO_TYPES,
+            edit(ORDER, "requireNoQueryBehind(offset); var last", "var last"),
+            edit(ORDER, "verifyEarlierOffset(offset); }", "}")),
+        mutant(
+            "customers: readers get a view whose instance is rejected",
+            EXACT,
+            Story.PARTLY_REJECTED_VIEW,
+            edit(
+                "internal/projection/rules/RejectionRules.java",
+                "if (!rejections.isEmpty())",
+                "if (false)")),
+        mutant(
+            "customers: an erased entity is a gap for a new view",
+            HONEST,
+            Story.VIEWS_AFTER_ERASURE,
+            edit("internal/store/schema/Deletion.java", "request.isRemoval()", "false")),
+        mutant(
+            "customers: an erasure succeeds although a view has skipped the last event",
+            ERASED,
+            Story.SKIPPED_LAST_EVENT,
+            edit(
+                "internal/ops/erasure/RemainingRows.java",
+                "generation.skips().count() == 0",
+                "true")),
+        mutant(
+            "customers: a table does not lack the events of a release without it",
+            ERASED,
+            Story.ERASURE_DURING_ROLLOUT,
+            edit(
+                "internal/projection/rules/Commits.java",
+                "transaction.tables().isEmpty()",
+                "true")),
+        mutant(
+            "customers: a wait passes a skipped earlier event",
+            OWN_WRITE,
+            Story.WAITS_BEHIND_LOST_EVENTS,
+            edit(
+                "internal/projection/state/WaitGoal.java",
+                ".orElse(0L) <= upTo()",
+                ".orElse(0L) == upTo()")),
+        mutant(
+            "customers: a wait passes earlier events in an accepted gap",
+            OWN_WRITE,
+            Story.WAITS_BEHIND_LOST_EVENTS,
+            edit(WAIT_RULES, "state.gap().acceptedTo() > 0", "false")),
+        mutant(
+            "customers: a wait ends while the view is behind",
+            OWN_WRITE,
+            Story.CUSTOMER_VIEWS,
+            edit(WAIT_RULES, "goal.openParts(positions)", "List.<Position>of()")));
+  }
+}

@@ -1,0 +1,77 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Slow;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Takes views of several entity types through erasures, skips and releases on simulated nodes. */
+@Tag("simulated")
+@Slow
+class CustomerViewSimulationTest {
+  @Test
+  @DisplayName("a source that merges, splits or filters gives an exact view, or is rejected")
+  void backlogOfTwoTypes() {
+    CustomerViewStories.backlogOfTwoTypes(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("an erasure does not succeed while a view has skipped the entity's last event")
+  void skippedLastEvent() {
+    CustomerViewStories.skippedLastEvent(1);
+  }
+
+  @Test
+  @DisplayName("an erasure does not succeed while an older release has left rows in a new table")
+  void erasureDuringRollout() {
+    CustomerViewStories.erasureDuringRollout(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a wait does not complete if the view lacks an earlier event of the entity")
+  void waitsBehindLostEvents() {
+    CustomerViewStories.waitsBehindLostEvents(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a new view and a rebuild are complete without the erased entities")
+  void viewsAfterErasure() {
+    CustomerViewStories.viewsAfterErasure(2);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a reader gets no partial answer while an instance is rejected")
+  void partlyRejectedView() {
+    CustomerViewStories.partlyRejectedView(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("an index whose function throws on an old row does not stop the events")
+  void throwingIndex() {
+    CustomerViewStories.throwingIndex(1);
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @ValueSource(longs = {1, 2, 3})
+  @DisplayName("all of that holds together, and under random faults")
+  void chaos(long seed) {
+    CustomerViewChaos.run(seed);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("the seed replays the run")
+  void replays() {
+    assertThat(CustomerViewChaos.run(4).hash()).isEqualTo(CustomerViewChaos.run(4).hash());
+  }
+}
