@@ -114,7 +114,7 @@ final class RecoveryOracle {
 
   /** The time of a wall clock that is never wrong. */
   Instant trueTime() {
-    return Instant.EPOCH.plusNanos(now());
+    return hosts.wallTime();
   }
 
   private void applied(LogPosition position, Mutations batch) {
