@@ -19,6 +19,7 @@ final class RecoveryMutants {
   private static final String GROUP_CHECK = PLACEMENT + "node/RecoveredGroupCheck.java";
   private static final String LAST_WRITE = "internal/store/writer/LastCommittedWrite.java";
   private static final String CLEANUP = "internal/ops/repair/CleanupRun.java";
+  private static final String CALL = "internal/store/client/Call.java";
   private static final String SCHEMA = "internal/store/schema/";
 
   private RecoveryMutants() {}
@@ -147,6 +148,21 @@ final class RecoveryMutants {
             EXACT,
             Story.WRITTEN_AFTER_PREVIEW,
             edit(CLEANUP, "Optional.of(entity.version())", "Optional.empty()")),
+        mutant(
+            "a deletion whose reply was lost is reported as skipped",
+            EXACT,
+            Story.LOST_REPLY_OF_REPAIR,
+            edit(CALL, "request instanceof EventRequest.Fenced || ", "")),
+        mutant(
+            "an undeletion whose reply was lost is reported as refused",
+            EXACT,
+            Story.LOST_REPLY_OF_REPAIR,
+            edit(CALL, " || request instanceof EventRequest.Undelete", "")),
+        mutant(
+            "a cleanup that has deleted some entities is reported to have had no effect",
+            EXACT,
+            Story.PARTLY_REJECTED_CLEANUP,
+            edit(CLEANUP, "results.size() > 1 || ", "")),
         mutant(
             "a cleanup deletes one event more than its preview says",
             EXACT,

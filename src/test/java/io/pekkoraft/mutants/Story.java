@@ -208,6 +208,8 @@ enum Story implements LongFunction<String> {
   LOST_NODES_RETURN(2, RecoveryStories::lostNodesReturn),
   WRITTEN_AFTER_PREVIEW(1, RepairCommandStories::writtenMeanwhile),
   SNAPSHOT_OF_REPLACED_EVENT(1, RepairCommandStories::lateSnapshot),
+  LOST_REPLY_OF_REPAIR(1, new UnitTests("store.client.WriterClientTest#conflictOfRepair")),
+  PARTLY_REJECTED_CLEANUP(1, new UnitTests("ops.repair.ConsequencesTest#partlyRejected")),
   NEEDED_SNAPSHOT(1, RepairCommandStories::neededSnapshot),
   UNREAD_DAMAGE(3, UpkeepStories::flippedBit),
   DIVERGENCE(1, UpkeepStories::divergence),

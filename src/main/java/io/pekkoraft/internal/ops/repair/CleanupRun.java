@@ -2,6 +2,8 @@ package io.pekkoraft.internal.ops.repair;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Stages;
@@ -123,6 +125,7 @@ public final class CleanupRun {
 
   /**
    * @param versions from the preview, by persistence id
+   * @throws OutcomeUnknown if some or all of the changes may have been made
    */
   public RepairReport apply(Map<String, String> versions) {
     var consequences = new Consequences(system, store);
@@ -136,7 +139,19 @@ public final class CleanupRun {
             completedStage(new Change(id, entity.version(), Status.SKIPPED, "", List.of())));
       }
     }
-    return consequences.report(store.await(Stages.all(results)));
+    try {
+      return consequences.report(store.await(Stages.all(results)));
+    } catch (RaftException failure) {
+      // A rejection says that the call had no effect, so ctl would send the page to another node.
+      // That node would report the entities that this call has changed as skipped.
+      var hasSeveralWrites = results.size() > 1 || has(RepairOption.RESET_NUMBERS);
+      if (hasSeveralWrites) {
+        throw new OutcomeUnknown(
+            "The cleanup may have made some of its changes. Run it again to see what is left. "
+                + failure.getMessage());
+      }
+      throw failure;
+    }
   }
 
   private CompletionStage<Change> apply(Inventory entity, Change change) {

@@ -6,6 +6,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.SequenceConflict;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -70,18 +71,30 @@ public final class Call<R> implements WriterClient.Message {
     lastFailure = failure;
   }
 
-  /** The writer refuses an evicted node without looking for its earlier attempts. */
   @SuppressWarnings("unchecked") // The writer gives each request a result of its type.
   void complete(@Nullable Object result, @Nullable Throwable failure) {
-    if (mayHaveTakenEffect
-        && failure instanceof CommandRefused refused
-        && refused.reason() == CommandRefused.Reason.EVICTED) {
+    if (mayHaveTakenEffect && failure != null && mayHideEarlierAttempt(failure)) {
       callback.accept(
           null,
-          new OutcomeUnknown("An earlier attempt may have taken effect. " + refused.getMessage()));
+          new OutcomeUnknown("An earlier attempt may have taken effect. " + failure.getMessage()));
     } else {
       callback.accept((R) result, failure);
     }
+  }
+
+  /**
+   * Whether the writer can return this failure although it has stored an earlier attempt.
+   *
+   * <p>The writer refuses an evicted node without looking for its earlier attempts. A deletion or
+   * repair stores nothing that identifies its request. Example: a cleanup deletes a cart, the reply
+   * is lost, and the customer saves a new cart. The second attempt then has a conflict.
+   */
+  private boolean mayHideEarlierAttempt(Throwable failure) {
+    if (failure instanceof SequenceConflict) {
+      return request instanceof EventRequest.Fenced || request instanceof EventRequest.Undelete;
+    }
+    return failure instanceof CommandRefused refused
+        && refused.reason() == CommandRefused.Reason.EVICTED;
   }
 
   /** Returns whether the deadline has passed. */

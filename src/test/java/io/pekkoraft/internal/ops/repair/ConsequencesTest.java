@@ -3,22 +3,31 @@ package io.pekkoraft.internal.ops.repair;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.ops.repair.Cleanup.Data;
 import io.pekkoraft.internal.ops.repair.RepairReport.Status;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.Prune;
+import io.pekkoraft.internal.store.EventRequest.ResetNumbers;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.TestEvents;
+import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
 import io.pekkoraft.internal.store.writer.ScriptedStore;
@@ -26,6 +35,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.persistence.query.Sequence;
 import org.junit.jupiter.api.AutoClose;
@@ -105,6 +117,50 @@ class ConsequencesTest {
 
     assertThat(cleanUp(slow)).isEqualTo(Status.SKIPPED);
     assertThat(await(changes.inspect(ID)).hasData()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a cleanup that has made a change does not fail as if it had had no effect")
+  void partlyRejected() throws Exception {
+    List<String> ids = List.of(ID, "Cart|2", "Cart|3");
+    for (var id : ids) {
+      append(id);
+    }
+    var client =
+        new EventClient() {
+          @Override
+          public GroupLayout layout() {
+            return store.layout();
+          }
+
+          @Override
+          public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+            return request instanceof ResetNumbers
+                    || request instanceof DeleteEntity it && it.persistenceId().equals("Cart|2")
+                ? CompletableFuture.failedStage(new Overloaded("busy"))
+                : store.ask(request, timeout);
+          }
+
+          @Override
+          public CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout) {
+            return store.holds(mayBeStale, timeout);
+          }
+        };
+    var rejecting = new EntityChanges(client, changes.timeout(), Namespace.DEFAULT);
+    Function<Cleanup, Throwable> failureOf =
+        cleanup -> {
+          var run = new CleanupRun(KIT.system(), cleanup, rejecting, (entities, timeout) -> {});
+          return catchThrowable(() -> CleanupRun.applyAll(preview(cleanup), run::apply));
+        };
+
+    assertThat(failureOf.apply(Cleanup.ofId(Data.ENTITIES, "Cart|2")))
+        .isInstanceOf(Overloaded.class);
+    assertThat(failureOf.apply(Cleanup.ofId(Data.ENTITIES, ID).with(RepairOption.RESET_NUMBERS)))
+        .isInstanceOf(OutcomeUnknown.class);
+    assertThat(failureOf.apply(Cleanup.ofPrefix(Data.ENTITIES, "Cart|")))
+        .isInstanceOf(OutcomeUnknown.class)
+        .hasMessageContaining("busy");
+    assertThat(ids).filteredOn(id -> changes.await(changes.inspect(id)).hasData()).hasSize(1);
   }
 
   @Test

@@ -10,6 +10,7 @@ import static io.pekkoraft.internal.store.TestEvents.snapshot;
 import static io.pekkoraft.internal.store.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.GoldenFile;
@@ -35,13 +36,18 @@ import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.store.EventRequest.DeleteState;
 import io.pekkoraft.internal.store.EventRequest.Describe;
+import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.ListIds;
 import io.pekkoraft.internal.store.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.store.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.store.EventRequest.LoadState;
+import io.pekkoraft.internal.store.EventRequest.Prune;
 import io.pekkoraft.internal.store.EventRequest.Purge;
+import io.pekkoraft.internal.store.EventRequest.ReplaceEvent;
+import io.pekkoraft.internal.store.EventRequest.ResetNumbers;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
+import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.ManualHost;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.Sender;
@@ -263,6 +269,68 @@ class WriterClientTest implements EventTransport, PeerTransport {
         .isInstanceOf(OutcomeUnknown.class)
         .hasMessageContaining("evicted");
     assertThat(failureOf(refused)).isInstanceOf(CommandRefused.class);
+  }
+
+  @Test
+  @DisplayName("a deletion whose reply is lost is not reported as a conflict with a later write")
+  void writtenAfterLostDeletion() {
+    store.execute(append("A|1", 1, 2));
+    var version = store.execute(new Inspect("A|1")).version();
+    var request = new DeleteEntity("A|1", 2, Optional.of(version), false, 0, true);
+    isHolding = true;
+    var repeated = ask(request);
+    host.runTasks();
+
+    store.execute(request);
+    store.execute(new SaveState("A|1", state(1, -5, 3)));
+    lists.get(0).end(0, new OutcomeUnknown("lost"));
+    host.pass(Duration.ofSeconds(1));
+    lists.get(1).end(0, catchThrowable(() -> store.execute(request)));
+    host.runTasks();
+
+    assertThat(failureOf(repeated))
+        .isInstanceOf(OutcomeUnknown.class)
+        .hasMessageContaining("was written meanwhile");
+  }
+
+  @Test
+  @DisplayName("the conflict of a repair is definite only if no earlier attempt can have committed")
+  void conflictOfRepair() {
+    var history = store.execute(replay("A|1", 1));
+    var payload = event(1, "w", 1).payload();
+    List<EventRequest<?>> repairs =
+        List.of(
+            new DeleteEntity("A|1", 2),
+            new DeleteEvents("A|1", 1, 0),
+            new Prune("A|1", Optional.empty(), Optional.empty(), 2, 0),
+            new ResetNumbers("A|1", 2, 0, 0),
+            new ReplaceEvent("A|1", 1, "", payload, true, 1, Optional.empty(), 0),
+            new Undelete("A|1", 0, history, Optional.empty(), Optional.empty()));
+
+    for (var repair : repairs) {
+      assertThat(conflictAfter(new OutcomeUnknown("lost"), repair))
+          .as("%s", repair)
+          .isInstanceOf(OutcomeUnknown.class);
+      assertThat(conflictAfter(new Overloaded("busy"), repair))
+          .as("%s", repair)
+          .isInstanceOf(SequenceConflict.class);
+    }
+    assertThat(conflictAfter(new OutcomeUnknown("lost"), append("A|1", 1, 1)))
+        .as("the writer recognizes a stored append")
+        .isInstanceOf(SequenceConflict.class);
+  }
+
+  /** The failure that the caller gets if the second attempt of a request has a conflict. */
+  private Throwable conflictAfter(RaftException firstFailure, EventRequest<?> request) {
+    isHolding = true;
+    lists.clear();
+    var result = ask(request);
+    host.pass(Duration.ofSeconds(1));
+    lists.get(0).end(0, firstFailure);
+    host.pass(Duration.ofSeconds(1));
+    lists.get(1).end(0, new SequenceConflict("changed"));
+    host.runTasks();
+    return failureOf(result);
   }
 
   @Test
