@@ -258,7 +258,7 @@ class SkipsTest extends ProjectionFixture {
   }
 
   @Test
-  @DisplayName("an operator skips only the named event, and the list forgets a deleted entity")
+  @DisplayName("an operator skips only the named event, and the list still names a deleted entity")
   void operator() throws Exception {
 
     append("a", "bad1", "bad2", "b");
@@ -279,7 +279,7 @@ class SkipsTest extends ProjectionFixture {
     await(RaftStore.get(system).storedEntities().delete(name + "|bad1"));
     assertThat(skipped())
         .extracting(SkippedEvent::persistenceId)
-        .containsExactly(Optional.empty(), Optional.of(name + "|bad2"));
+        .containsExactly(Optional.of(name + "|bad1"), Optional.of(name + "|bad2"));
   }
 
   @Test
