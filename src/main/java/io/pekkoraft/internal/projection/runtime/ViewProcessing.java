@@ -2,6 +2,7 @@ package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.util.Timers;
 import io.pekkoraft.internal.projection.runtime.SourceOrder.Guarantee;
 import io.pekkoraft.internal.projection.state.ProjectionState;
@@ -128,7 +129,8 @@ public final class ViewProcessing<E> extends Processing<E> {
 
     @Override
     public Attributes sourceAttributes() {
-      if (isStepwise) {
+      // With ManualTime, a pause would last until the application's test moves the time.
+      if (isStepwise || SystemClock.of(run.system).isManual()) {
         return Attributes.none();
       }
       var timers = RaftDispatchers.timers(run.system);
