@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.util.Optional;
@@ -23,7 +24,7 @@ final class UndeliveredRequests {
     system.systemActorOf(
         create(),
         "pekko-raft-undelivered-requests",
-        DispatcherSelector.fromConfig("pekko.actor.internal-dispatcher"));
+        DispatcherSelector.fromConfig(RaftDispatchers.TIMERS_ID));
   }
 
   private static Behavior<DeadLetter> create() {
