@@ -94,6 +94,16 @@ final class OrderMutants {
             Story.CONCURRENT_FETCH,
             edit(CURSOR, "first > readTo && !isFetching", "true")),
         mutant(
+            "a reader takes the page of a watch although it knows of later writes",
+            "own: only a projection sees a deleted event",
+            Story.LIVE_QUERIES,
+            edit(CURSOR, "isRecent = page.end() >= changedTo", "isRecent = true")),
+        mutant(
+            "a reader takes the page of a watch from another history",
+            SKIPS_NOTHING,
+            Story.LIVE_QUERIES,
+            edit(CURSOR, "isSameHistory = lastDelivered <= after", "isSameHistory = true")),
+        mutant(
             "a new query waits for a watch that does not name it",
             "own: a live query gets an event at once",
             Story.LIVE_QUERIES,

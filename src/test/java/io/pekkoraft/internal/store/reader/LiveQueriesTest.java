@@ -14,6 +14,7 @@ import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.ManualHost;
+import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.writer.ScriptedStore;
 import java.time.Duration;
@@ -27,6 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -43,12 +45,13 @@ class LiveQueriesTest {
   private ScriptedStore store = new ScriptedStore(1);
   private CompletableFuture<?> pause = new CompletableFuture<>();
 
-  /** The readers of one node. A test can hold back their requests on the way to the store. */
+  /** The readers of one node. A test can hold back their requests, and the store's replies. */
   private final class Node implements TestClient {
     final Readers readers = new Readers(this, host, Duration.ZERO, 16 << 20);
     final List<EventRequest<?>> requests = new ArrayList<>();
     final List<Runnable> delayed = new ArrayList<>();
     Predicate<EventRequest<?>> delays = request -> false;
+    Predicate<EventRequest<?>> delaysReply = request -> false;
     int gaps;
 
     @Override
@@ -66,11 +69,17 @@ class LiveQueriesTest {
       } else {
         arrival.complete(null);
       }
-      return reply;
+      if (!delaysReply.test(request)) {
+        return reply;
+      }
+      var release = new CompletableFuture<Void>();
+      delayed.add(() -> release.complete(null));
+      return release.thenCompose(released -> reply);
     }
 
     void deliverDelayed() {
       delays = request -> false;
+      delaysReply = request -> false;
       while (!delayed.isEmpty()) {
         delayed.remove(0).run();
         host.runTasks();
@@ -95,6 +104,7 @@ class LiveQueriesTest {
   private final class Query {
     final FeedReader reader;
     final List<Entry> entries = new ArrayList<>();
+    @Nullable Throwable failure;
     private boolean isStalled;
     private boolean hasDemand;
 
@@ -118,7 +128,8 @@ class LiveQueriesTest {
                 chunk -> {
                   hasDemand = !entries.addAll(chunk);
                   demand();
-                });
+                })
+            .whenComplete((done, cause) -> failure = cause == null ? failure : cause);
       }
     }
 
@@ -421,6 +432,56 @@ class LiveQueriesTest {
     node.deliverDelayed();
 
     assertThat(query.numbersOf(LOWER_ID)).containsExactly(1L, 2L, 3L, 4L, 5L);
+  }
+
+  @Test
+  @DisplayName("a query takes no page that is older than a deletion of which its node has learned")
+  void outdatedPage() {
+    var node = new Node();
+    var query = node.query(TAG);
+    warmUp(LOWER_ID);
+    query.isStalled = true;
+    node.delaysReply = request -> request instanceof Watch watch && watch.waits();
+    write(LOWER_ID);
+    write("A|deleted"); // The reply with this event is late, like that of a deposed writer.
+    store.write(new DeleteEvents("A|deleted", 1));
+    node.readers.open(FeedQuery.resuming(UPPER_SLICES, 0, false));
+    host.runTasks();
+
+    node.deliverDelayed();
+    query.resume();
+
+    assertThat(query.numbersOf(LOWER_ID)).hasSize(4);
+    assertThat(query.numbersOf("A|deleted")).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a query that has delivered an event of a lost history takes no page of the new one")
+  void pageOfAnotherHistory() {
+    var restored = new ScriptedStore(1);
+    IntStream.rangeClosed(1, 4).forEach(number -> restored.write(append(LOWER_ID, number, number)));
+    var node = new Node();
+    var query = node.query(TAG);
+    warmUp(LOWER_ID);
+    node.delays = request -> request instanceof Watch watch && watch.waits();
+    write(LOWER_ID);
+    write(LOWER_ID); // The restored store lacks this event, which the query now fetches.
+    node.readers.open(FeedQuery.resuming(TAG, 0, false));
+    host.runTasks();
+    assertThat(query.entries).hasSize(5);
+    assertThat(restored.ask(Watch.end(0), Duration.ZERO).join().lastOffset())
+        .isEqualTo(query.entries.get(3).offset());
+
+    store = restored;
+    // The store remembers that it has rejected the offset, so later writes don't make it valid.
+    new Node().readers.open(FeedQuery.resuming(TAG, query.entries.get(4).offset(), false));
+    host.runTasks();
+    store.pass(Duration.ofSeconds(1));
+    node.deliverDelayed();
+    write(UPPER_ID);
+
+    assertThat(query.numbersOf(UPPER_ID)).isEmpty();
+    assertThat(query.failure).hasCauseInstanceOf(SequenceConflict.class);
   }
 
   @Test
