@@ -146,7 +146,10 @@ public final class ClusterErasure {
         .map(it -> "Node " + it.node() + " has not erased. " + it.progress().detail())
         .collect(
             Collectors.joining(
-                " ", "", " A running node erases by itself; repeat this call to be sure."));
+                " ",
+                "",
+                " A running node continues by itself as soon as nothing holds it up. Repeat this"
+                    + " call to wait for it."));
   }
 
   private CompletionStage<Progress> answer(Call call) {

@@ -169,7 +169,9 @@ final class ProjectionWait {
                             .filter(it -> holders.contains(it.name()))
                             .map(ProjectionWait::whyStandingStill)
                             .collect(Collectors.joining())
-                        + "Let them catch up, or accept that they miss it with `pekko-raft ctl"
+                        + "Let them catch up; `pekko-raft ctl projections` shows whether they fail"
+                        + " or are stopped. If the application no longer has one of them, remove"
+                        + " it with `ctl drop`. As a last resort, let them miss the data with `ctl"
                         + " erase --force`."));
   }
 

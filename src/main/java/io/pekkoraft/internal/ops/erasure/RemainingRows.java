@@ -176,7 +176,10 @@ final class RemainingRows {
         + reason
         + (generation.rebuilding().isPresent()
             ? ". The erasure waits for the end of its rebuild."
-            : ". Remove the cause, and run `pekko-raft ctl rebuild " + name + "`.")
+            : ". Finish any rollout, correct the handler if it has failed, and run `pekko-raft ctl"
+                + " rebuild "
+                + name
+                + "`.")
         + " Or delete the rows with `pekko-raft ctl delete-row`, and then repeat the erasure with"
         + " --force.";
   }

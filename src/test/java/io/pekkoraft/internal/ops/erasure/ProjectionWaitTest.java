@@ -110,6 +110,21 @@ class ProjectionWaitTest {
   }
 
   @Test
+  @DisplayName("an erasure that waits for a projection suggests a drop before it suggests --force")
+  void removedFromApplication() {
+    start(0, CARTS);
+    write(ID, 1);
+    delete(ID);
+
+    assertThat(obstacleOf(ID))
+        .containsSubsequence("ctl projections", "no longer has", "ctl drop", "--force");
+
+    store.group.execute(new Clear("v", 0, /* drops= */ true));
+
+    assertThat(obstacleOf(ID)).isEmpty();
+  }
+
+  @Test
   @DisplayName("an erasure says that it waits for an instance that was rejected")
   void rejected() {
     var slice = Slices.sliceOf(ID);
@@ -249,7 +264,8 @@ class ProjectionWaitTest {
 
     store.group.execute(TestRows.commit("v", TestRows.put("k", "v")));
 
-    assertThat(obstacleOf(ID)).contains("with and without its unnamed table");
+    assertThat(obstacleOf(ID))
+        .contains("with and without its unnamed table", "Finish any rollout", "ctl rebuild v");
   }
 
   @Test
