@@ -20,6 +20,7 @@ public final class DowningActor extends AbstractActorWithTimers {
   private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
 
   private final Downing downing;
+  private final Members cluster;
   private final DowningNode node;
 
   private record Tick() implements DeadLetterSuppression {}
@@ -40,6 +41,7 @@ public final class DowningActor extends AbstractActorWithTimers {
     var self = getSelf();
     var environment =
         new ClusterEnvironment(system, cluster, content -> self.tell(new Received(content), self));
+    this.cluster = cluster;
     this.downing = Downing.get(system);
     this.node =
         new DowningNode(
@@ -53,11 +55,16 @@ public final class DowningActor extends AbstractActorWithTimers {
   @Override
   public Receive createReceive() {
     return receiveBuilder()
-        .match(Tick.class, tick -> run(node::tick))
+        .match(Tick.class, tick -> onTick())
         .match(
             Received.class,
             received -> run(() -> node.receive(LeaseFormat.read(received.content()))))
         .build();
+  }
+
+  private void onTick() {
+    run(node::tick);
+    run(cluster::actOnChanges);
   }
 
   /** A restart of this actor would forget when the lease ends. */
