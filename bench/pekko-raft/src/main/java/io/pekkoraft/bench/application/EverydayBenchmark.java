@@ -34,9 +34,11 @@ public final class EverydayBenchmark implements Callable<Integer> {
   private static final int NODES = 3;
   private static final Load.Accounts ACCOUNTS = Load.Accounts.TEN_THOUSAND;
 
-  /** A slice of the warm-up. Its rate is higher than those measured, so that more is compiled. */
-  private static final List<Pace> WARM_UP =
-      List.of(new Pace(false, 500), new Pace(false, 500), new Pace(true, 200));
+  /**
+   * The slices of the warm-up. Their rates are higher than those measured, so that more is
+   * compiled. Half of the slices have waits, because each node makes only a third of them.
+   */
+  private static final List<Pace> WARM_UP = List.of(new Pace(false, 500), new Pace(true, 300));
 
   private static final int WARM_UP_SLICE_MILLIS = 5000;
 
