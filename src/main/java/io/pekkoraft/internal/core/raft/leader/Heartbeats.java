@@ -13,6 +13,7 @@ import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Sends a leader's heartbeats. A heartbeat is an {@code AppendEntries} message, which carries
@@ -104,6 +105,20 @@ public final class Heartbeats {
   void sendRoundToFastestQuorum() {
     var fastest = rounds.fastestQuorum(state.configuration());
     sendRound(fastest.isEmpty() ? followers.all().keySet() : fastest, /* mayCoalesce= */ false);
+  }
+
+  /**
+   * Sends a round to the followers that {@link QuorumFirst} does not defer, which are all followers
+   * unless the leader is busy. A round to a deferred follower would carry its entries, so each read
+   * would make that follower write. If an asked follower does not answer, the replies to the next
+   * heartbeat can confirm the round.
+   */
+  void sendRoundWithoutDeferredFollowers() {
+    var asked = new TreeSet<>(followers.all().keySet());
+    asked.removeIf(quorumFirst::isDeferred);
+    asked.add(state.id());
+    var isQuorum = state.configuration().isQuorum(asked);
+    sendRound(isQuorum ? asked : followers.all().keySet(), /* mayCoalesce= */ false);
   }
 
   /** Updates the bookkeeping that counts time in heartbeat intervals. */

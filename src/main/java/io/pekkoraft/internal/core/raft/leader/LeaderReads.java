@@ -31,8 +31,8 @@ public final class LeaderReads {
   /**
    * If a round and the one before it together serve at least this many reads, the round may be sent
    * to only as many followers as a quorum needs, which saves CPU time. Under a lower load, a round
-   * is sent to all followers, because latency then matters more, and the fastest replies confirm
-   * the round.
+   * is sent to all followers that are not deferred, because latency then matters more, and the
+   * fastest replies confirm the round.
    */
   private static final int MIN_READS_FOR_QUORUM_ONLY = 16;
 
@@ -158,10 +158,12 @@ public final class LeaderReads {
       var earlierRound = rounds.last();
       // A follower that waits for a read index also needs the commit index, which the round's
       // messages carry. The round is then sent to all followers.
-      if (previousRoundReads + reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY && !isFollowerWaiting) {
+      if (isFollowerWaiting) {
+        heartbeats.sendRound();
+      } else if (previousRoundReads + reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY) {
         heartbeats.sendRoundToFastestQuorum();
       } else {
-        heartbeats.sendRound();
+        heartbeats.sendRoundWithoutDeferredFollowers();
       }
       Invariant.check(
           rounds.last() > earlierRound,

@@ -7,6 +7,7 @@ import static io.pekkoraft.internal.core.raft.role.SampleGroup.P4;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.P5;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.at;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.inRound;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.index;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.term;
 import static io.pekkoraft.internal.core.raft.role.SnapshotDsl.snapshot;
@@ -124,6 +125,35 @@ class QuorumFirstTest {
   void followerRead() {
     leader.receives(new ReadIndexRequest(P3, term(1), 1));
     assertThat(batchesTo(P3)).containsExactly(2);
+  }
+
+  @Test
+  @DisplayName("a read at the leader asks no deferred follower, and does not make it write")
+  void leaderRead() {
+    var read = leader.receivesRead("?");
+    assertThat(batchesTo(P2)).containsExactly(1, 1, 0);
+    assertThat(batchesTo(P3)).isEmpty();
+    assertThat(read.hasMessages()).isFalse();
+
+    leader.receives(inRound(lastRoundTo(P2), accepted(P2, 4)));
+
+    assertThat(read.hasMessages()).isTrue();
+  }
+
+  @Test
+  @DisplayName("if the asked follower is silent, the next heartbeat confirms the read")
+  void leaderReadWithSilentFollower() {
+    var read = leader.receivesRead("?");
+
+    leader.heartbeats();
+    leader.receives(inRound(lastRoundTo(P3), accepted(P3, 4)));
+
+    assertThat(read.hasMessages()).isTrue();
+  }
+
+  private long lastRoundTo(PeerId follower) {
+    var messages = leader.sentTo(follower, AppendEntries.class);
+    return messages.get(messages.size() - 1).round();
   }
 
   @Test

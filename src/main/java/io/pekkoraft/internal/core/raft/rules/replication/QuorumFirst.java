@@ -70,6 +70,11 @@ public final class QuorumFirst {
     }
   }
 
+  /** Whether a follower gets new entries only with the next heartbeat. */
+  public boolean isDeferred(PeerId follower) {
+    return deferred.contains(follower);
+  }
+
   /** Whether the message that begins at {@code next} has to wait. */
   public boolean defers(PeerId follower, LogIndex next) {
     return next.isAfter(released) && deferred.contains(follower);
