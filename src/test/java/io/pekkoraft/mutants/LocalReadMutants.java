@@ -10,9 +10,11 @@ final class LocalReadMutants {
   private static final String SERIAL = "own: the instances of a view take effect in a serial order";
   private static final String FAILURES = "own: only linearizable reads can make a handler fail";
   private static final String PROGRESS = "own: each instance of a projection makes progress";
+  private static final String COST = "own: a waiting reader causes no needless message";
   private static final String RULE = "internal/projection/rules/LocalReadRule.java";
   private static final String COMMITS = "internal/projection/rules/Commits.java";
   private static final String WRITER = "internal/projection/view/ViewWriter.java";
+  private static final String SOURCE = "internal/projection/view/RowSource.java";
   private static final String READS = "internal/store/client/LocalReplicaReads.java";
 
   private LocalReadMutants() {}
@@ -24,6 +26,20 @@ final class LocalReadMutants {
             SERIAL,
             Story.LOCAL_READS,
             edit(RULE, "stored.revision() >= lastCommit.revision()", "true")),
+        mutant(
+            "local read: a deposed leader may lack the last commit of the run",
+            SERIAL,
+            Story.LOCAL_READS,
+            edit(
+                "internal/projection/rules/ProjectionReadRules.java",
+                "LocalReadRule.answer(request.rows(), request.lastCommit(), generation.store())",
+                "Optional.of(readRows(request.rows()))")),
+        mutant(
+            "local read: the rows of a deposed leader count as linearizable",
+            FAILURES,
+            Story.LOCAL_READS,
+            edit(SOURCE, "mayBeOutdated = true;", ""),
+            edit(SOURCE, "local.isPresent() ?", "local.isPresent() && (mayBeOutdated = true) ?")),
         mutant(
             "local read: the replica may lack the start of the run",
             SERIAL,
@@ -52,26 +68,41 @@ final class LocalReadMutants {
             "local read: the failure of a handler is not repeated",
             FAILURES,
             Story.LOCAL_READS,
-            edit(
-                WRITER, "buffer.failure().isPresent() && buffer.source.hasReadLocally()", "false")),
+            edit(WRITER, "buffer.failure().isPresent() && buffer.source.mayBeOutdated()", "false")),
         mutant(
             "local read: a change that is too large is not repeated",
             FAILURES,
             Story.LOCAL_READS,
             edit(
-                WRITER,
-                "buffer.done() > 1 || buffer.source.hasReadLocally()",
-                "buffer.done() > 1")),
+                WRITER, "buffer.done() > 1 || buffer.source.mayBeOutdated()", "buffer.done() > 1")),
         mutant(
             "local read: a change of a newer release's row is not repeated",
             FAILURES,
             Story.LOCAL_READS,
-            edit(WRITER, "return buffer.source.hasReadLocally() ?", "return false ?")),
+            edit(WRITER, "return buffer.source.mayBeOutdated() ?", "return false ?")),
         mutant(
             "local read: a transaction is repeated with the same outdated rows",
             PROGRESS,
             Story.LOCAL_READS,
             edit(WRITER, "lastCommit = Optional.empty(); attempts++;", "attempts++;")),
+        mutant(
+            "waiting readers: the leader asks a quorum before it serves a handler",
+            COST,
+            Story.LOCAL_READS,
+            edit(
+                "internal/projection/state/ProjectionRequests.java",
+                "return rows.inGeneration(); } @Override public boolean mayBeStale() { return"
+                    + " true;",
+                "return rows.inGeneration(); } @Override public boolean mayBeStale() { return"
+                    + " false;")),
+        mutant(
+            "waiting readers: each read makes the deferred follower write",
+            COST,
+            Story.WAITING_READERS,
+            edit(
+                "internal/core/raft/leader/Heartbeats.java",
+                "asked.removeIf(quorumFirst::isDeferred);",
+                "")),
         mutant(
             "local read: an instance waits for a stalled disk",
             PROGRESS,

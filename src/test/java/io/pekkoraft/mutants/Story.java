@@ -177,6 +177,7 @@ enum Story implements LongFunction<String> {
   OVERLAPPING_RANGES(5, ShelfLoad::overlappingRanges),
   LARGE_CHANGES(10, ShelfLoad::largeChanges),
   LOCAL_READS(1, new UnitTests("projection.view.LocalReadsTest")),
+  WAITING_READERS(1, LocalReadStories::waitingReaders),
   WITHOUT_USABLE_REPLICA(1, LocalReadStories::withoutUsableReplica),
   ROW_BUFFER(1, new UnitTests("projection.view.RowBufferTest")),
   VIEW_CHANGE(1, new UnitTests("projection.rules.ViewChangeTest")),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.transport.NodeMessage;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Stories in which the handlers of a {@link ViewLoad} read their rows from their own hosts. */
 public final class LocalReadStories {
@@ -19,12 +20,14 @@ public final class LocalReadStories {
     int commits;
     int reads;
     int registrations;
+    int raftMessages;
 
     Requests(Hosts hosts) {
       hosts.network().observe(this::count);
     }
 
     private void count(NodeMessage message) {
+      raftMessages += message instanceof NodeMessage.PeerDelivery ? 1 : 0;
       if (message instanceof NodeMessage.ServiceRequest request) {
         var content = new String(request.content(), ISO_8859_1);
         commits += content.contains("commit-projection") ? 1 : 0;
@@ -66,6 +69,36 @@ public final class LocalReadStories {
           load.finish();
         });
     return share[0];
+  }
+
+  /** Each of 200 writes a second is followed by a wait for the view, and by a read of its row. */
+  public static void waitingReaders(long seed) {
+    Hosts.run(
+        seed,
+        3,
+        hosts -> {
+          hosts.useFullPages();
+          hosts.settle();
+          var load = new ViewLoad(hosts);
+          load.startAll();
+          var finished = new AtomicInteger();
+          load.keepWriting(
+              SHORT_INTERVAL,
+              () -> {
+                var instance = hosts.random().nextInt(3);
+                load.writeWaitAndRead(hosts.anyOf(hosts.all()), instance, "row-" + instance)
+                    .thenRun(finished::incrementAndGet);
+              });
+          hosts.runFor(Duration.ofSeconds(1));
+          finished.set(0);
+          var requests = new Requests(hosts);
+
+          hosts.await("the readers have their rows", () -> finished.get() >= 400);
+
+          // The number is about 7, and 12 if the rounds of the reads go to both followers.
+          assertThat(requests.raftMessages / 400.0).as("Raft messages for each").isLessThan(9);
+          load.finish();
+        });
   }
 
   private static void writeOwnRow(ViewLoad load, int instance) {

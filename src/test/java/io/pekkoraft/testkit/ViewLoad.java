@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -215,6 +216,15 @@ final class ViewLoad {
                               .awaitEvent(id, 1, Duration.ofSeconds(5)))
                   .thenApply(done -> hosts.time().minus(start));
             });
+  }
+
+  /** Writes an event that changes a row, waits for the view, and reads that row on one host. */
+  CompletionStage<?> writeWaitAndRead(Host host, int instance, String key) {
+    Supplier<ViewReader<Long>> reader = () -> ViewReader.of(host.process().system(), viewOn(host));
+    return write(host, instance, UnaryOperator.identity(), key)
+        .thenCompose(
+            id -> host.request(() -> reader.get().awaitEvent(id, 1, Duration.ofSeconds(5))))
+        .thenCompose(done -> host.request(() -> reader.get().get(key)));
   }
 
   /** The result is the persistence id, once the event is acknowledged. */

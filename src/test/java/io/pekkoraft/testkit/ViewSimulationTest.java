@@ -88,6 +88,13 @@ class ViewSimulationTest {
 
   @Test
   @FullTier
+  @DisplayName("the quorum rounds of waits and reads leave out the deferred follower")
+  void waitingReaders() {
+    LocalReadStories.waitingReaders(1);
+  }
+
+  @Test
+  @FullTier
   @DisplayName("an instance goes on if its node has no replica, or if its disk stalls")
   void withoutUsableReplica() {
     LocalReadStories.withoutUsableReplica(1);

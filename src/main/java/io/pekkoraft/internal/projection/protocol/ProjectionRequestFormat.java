@@ -16,6 +16,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ListUnswept;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRowsWithoutQuorum;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordRejection;
@@ -56,6 +57,12 @@ public final class ProjectionRequestFormat {
               "read-rows/2",
               ReadRows.class,
               new Format<>(RowFormat::writePage, RowFormat::readPage))
+          .add(
+              "read-rows-without-quorum/1",
+              ReadRowsWithoutQuorum.class,
+              new Format<>(
+                  (out, page) -> out.optional(page, RowFormat::writePage),
+                  in -> in.optional(RowFormat::readPage)))
           .add("order-skip/1", OrderSkip.class)
           .add("read-skips/2", ReadSkips.class)
           .add(

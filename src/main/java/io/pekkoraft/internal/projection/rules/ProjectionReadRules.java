@@ -5,6 +5,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.PageSource;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRowsWithoutQuorum;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowSample;
@@ -18,6 +19,7 @@ import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.projection.state.ViewState.Table;
 import io.pekkoraft.internal.store.SequenceConflict;
 import java.util.List;
+import java.util.Optional;
 
 /** Answers the reads of a projection's state, skipped events and rows. */
 record ProjectionReadRules(StoredGeneration generation) implements ProjectionRequestHandler.OfRead {
@@ -43,6 +45,11 @@ record ProjectionReadRules(StoredGeneration generation) implements ProjectionReq
     new RejectionRules(generation).requireNoneForReader(request.inGeneration());
     return new Rows(generation.keys(), generation.store())
         .read(request.keys(), sourceOf(RowKeys.tableOf(request.keys().get(0))));
+  }
+
+  @Override
+  public Optional<RowPage> readRowsWithoutQuorum(ReadRowsWithoutQuorum request) {
+    return LocalReadRule.answer(request.rows(), request.lastCommit(), generation.store());
   }
 
   @Override

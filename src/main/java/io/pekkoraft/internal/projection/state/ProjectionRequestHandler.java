@@ -12,6 +12,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjectio
 import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRowsWithoutQuorum;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordRejection;
@@ -25,6 +26,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The visitors for the {@link ProjectionRequests}, which let the compiler check that each kind of
@@ -76,6 +78,8 @@ public final class ProjectionRequestHandler {
     List<Skip> readSkips(ReadSkips request);
 
     RowPage readRows(ReadRows request);
+
+    Optional<RowPage> readRowsWithoutQuorum(ReadRowsWithoutQuorum request);
 
     List<RowPage> scanRows(ScanRows request);
 

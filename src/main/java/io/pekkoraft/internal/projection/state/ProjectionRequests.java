@@ -634,6 +634,41 @@ public final class ProjectionRequests {
   }
 
   /**
+   * Reads rows for a handler whose own replica is behind. The leader does not confirm its
+   * leadership, so the rows may be outdated like those of a follower. The result is empty if the
+   * leader's data lacks the last commit of the handler's run.
+   *
+   * @param lastCommit any of the offsets that the run has stored with its latest transaction
+   */
+  public record ReadRowsWithoutQuorum(ReadRows rows, StoredOffset lastCommit)
+      implements Read<Optional<RowPage>> {
+    @Override
+    public String name() {
+      return rows.name();
+    }
+
+    @Override
+    public long inGeneration() {
+      return rows.inGeneration();
+    }
+
+    @Override
+    public boolean mayBeStale() {
+      return true;
+    }
+
+    @Override
+    public Optional<RowPage> answerBy(ProjectionRequestHandler.OfRead handler) {
+      return handler.readRowsWithoutQuorum(this);
+    }
+
+    @Override
+    public Workload workload() {
+      return rows.workload();
+    }
+  }
+
+  /**
    * @param revision is above that of each row which an earlier commit has written; 0 if the row is
    *     absent
    */

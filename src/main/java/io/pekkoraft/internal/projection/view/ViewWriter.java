@@ -251,7 +251,7 @@ public final class ViewWriter {
 
     /** After a failure, it only checks the reads: another instance may have changed the rows. */
     CompletionStage<Result> commit(RowBuffer buffer) {
-      if (buffer.failure().isPresent() && buffer.source.hasReadLocally()) {
+      if (buffer.failure().isPresent() && buffer.source.mayBeOutdated()) {
         return next();
       }
       var transaction = buffer.toTransaction(run.key(), reservation());
@@ -270,12 +270,12 @@ public final class ViewWriter {
         return paused(BLOCKED_PAUSE, buffer).thenCompose(this::commit);
       } else if (outcome == Outcome.TOO_LARGE) {
         window = Math.max(1, buffer.done() / 2);
-        return buffer.done() > 1 || buffer.source.hasReadLocally()
+        return buffer.done() > 1 || buffer.source.mayBeOutdated()
             ? next()
             : CompletableFuture.completedStage(
                 Result.withoutCommit(Optional.of(buffer.tooLarge())));
       } else if (outcome == Outcome.NEWER_ROW) {
-        return buffer.source.hasReadLocally()
+        return buffer.source.mayBeOutdated()
             ? next()
             : CompletableFuture.failedStage(rowOfNewerRelease());
       }

@@ -65,6 +65,9 @@ class LocalReadsTest {
   private ReadHandle follower = leader;
   private int localReads;
 
+  /** The data of a deposed leader, which still answers the requests that need no quorum. */
+  private Optional<ReadHandle> deposedLeader = Optional.empty();
+
   /** The kinds of the requests that the latest transaction has sent to the leader. */
   private final List<String> requests = new ArrayList<>();
 
@@ -78,7 +81,10 @@ class LocalReadsTest {
         @Override
         public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
           requests.add(request.getClass().getSimpleName());
-          return CompletableFuture.completedStage(leader.execute(request));
+          return CompletableFuture.completedStage(
+              request.mayBeStale() && deposedLeader.isPresent()
+                  ? answerOfDeposedLeader(request)
+                  : leader.execute(request));
         }
 
         @Override
@@ -163,6 +169,12 @@ class LocalReadsTest {
     return copy;
   }
 
+  @SuppressWarnings("unchecked") // The rules give each request a result of its type.
+  private <R> R answerOfDeposedLeader(EventRequest<R> read) {
+    var request = (EventRequest.ProjectionRequest<R>) read;
+    return (R) ProjectionRules.DECIDER.decide(request, deposedLeader.orElseThrow()).applyTo(null);
+  }
+
   private void stopFollower() {
     follower = copyOfLeader(UnaryOperator.identity());
   }
@@ -203,7 +215,33 @@ class LocalReadsTest {
     instance.append("x", "b").append("x", "c");
 
     assertThat(row("x")).hasValue("abc");
-    assertThat(requests).containsExactly("ReadRows", "Commit");
+    assertThat(requests).containsExactly("ReadRowsWithoutQuorum", "Commit");
+  }
+
+  @Test
+  @DisplayName("a deposed leader that lacks the last commit of the only writer is not read")
+  void deposedLeaderLacksLastCommit() {
+    var instance = start("a").append("x", "a");
+    stopFollower();
+    deposedLeader = Optional.of(follower);
+
+    instance.append("x", "b").append("x", "c");
+
+    assertThat(row("x")).hasValue("abc");
+    assertThat(requests).containsExactly("ReadRowsWithoutQuorum", "ReadRows", "Commit");
+  }
+
+  @Test
+  @DisplayName("a handler that fails only on the rows of a deposed leader has not failed")
+  void failsOnDeposedLeader() {
+    var instance = start("a").append("x", "a");
+    stopFollower();
+    instance.append("x", "good");
+    deposedLeader = Optional.of(copyOfLeader(value -> value.replace("good", "evil")));
+
+    instance.process(rows -> rows.put("y", rows.get("x").filter("agood"::equals).orElseThrow()));
+
+    assertThat(row("y")).hasValue("agood");
   }
 
   @Test

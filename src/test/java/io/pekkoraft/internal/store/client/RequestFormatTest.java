@@ -219,6 +219,8 @@ class RequestFormatTest {
             TestRows.register("v", TestRows.INDEXES),
             new Commit("v", 0, List.of(offset), Optional.of(transaction)),
             new ReadRows("v", List.of(TestRows.key("a"), TestRows.key("c"))),
+            new ProjectionRequests.ReadRowsWithoutQuorum(
+                new ReadRows("v", 0, List.of(TestRows.key("a"))), offset),
             new ScanRows("v", 0, List.of(new Scan(range, Detail.VALUES, 1))),
             new SampleRows("v", 0, "", true),
             new OrderSkip("v", 0, "a", "7"),
