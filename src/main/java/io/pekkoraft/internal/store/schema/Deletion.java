@@ -309,14 +309,22 @@ final class Deletion {
             .orElse(deleted);
     var topics = marks.topicsOf(event.event());
     if (event.event().isPlaceholder()) {
-      marks.add(List.of(Topic.ANY_TAG), DeletionMark.UNKNOWN_OFFSET); // Their tags are unknown.
+      mark(marks, List.of(Topic.ANY_TAG), DeletionMark.UNKNOWN_OFFSET); // Their tags are unknown.
     }
-    garbage.reserve(marks.bytesFor(topics));
+    var summaries = marks == deleted ? 0 : deleted.bytesFor(RemovalMarks.summariesOf(topics));
+    garbage.reserve(marks.bytesFor(topics) + summaries);
     var accepted = garbage.offer(key, valueSize, event.dependentKeys(id));
     if (accepted) {
-      marks.add(topics, event.offset());
+      mark(marks, topics, event.offset());
     }
     return accepted;
+  }
+
+  private void mark(DeletionMarks marks, List<Integer> topics, long offset) {
+    marks.add(topics, offset);
+    if (marks != deleted) {
+      deleted.add(RemovalMarks.summariesOf(topics), offset);
+    }
   }
 
   private Predicate<Feed> feedsOf(Events.Stored event) {

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Remembers up to which offset a feed has lost events, because a projection that is behind that
@@ -136,20 +137,38 @@ final class DeletionMarks {
 
   /** Whether any of these events was swept. In doubt, it was. */
   static boolean hasGap(NeededEvents needed, ReadHandle handle) {
-    var found = new ArrayList<DeletionMark>();
-    var feed = needed.feed();
-    for (var topic : topicsOf(feed)) {
-      handle.scan(
-          Keys.sweptEvent(topic, needed.lowestGap(), Slices.COUNT),
-          Keys.sweptEvent(topic, Long.MAX_VALUE, Slices.COUNT),
-          (key, value) -> !(feed.contains(Keys.sliceOf(key)) && found.add(ofTopic(key))));
+    var found = new ArrayList<SweptEvent>();
+    for (var topic : topicsOf(needed.feed())) {
+      if (hasMarkAbove(needed.lowestGap(), topic, needed.feed(), handle)) {
+        return true;
+      }
+      scanRemoved(needed, topic, handle, event -> !found.add(event));
+    }
+    return !found.isEmpty();
+  }
+
+  private static boolean hasMarkAbove(long offset, int topic, Feed feed, ReadHandle handle) {
+    var found = new ArrayList<byte[]>();
+    handle.scan(
+        Keys.sweptEvent(topic, offset, Slices.COUNT),
+        Keys.sweptEvent(topic, Long.MAX_VALUE, Slices.COUNT),
+        (key, value) -> !(feed.contains(Keys.sliceOf(key)) && found.add(key)));
+    return !found.isEmpty();
+  }
+
+  /** Visits the needed events that removals have swept, while the visitor returns true. */
+  private static void scanRemoved(
+      NeededEvents needed, int topic, ReadHandle handle, Predicate<SweptEvent> visitor) {
+    if (hasMarkAbove(needed.after(), RemovalMarks.summaryOf(topic), needed.feed(), handle)) {
       RemovalMarks.scan(
           topic,
           needed.lowestRemoval(),
           handle,
-          mark -> !(needed.includes(SweptEvent.of(feed, mark)) && found.add(mark)));
+          mark -> {
+            var event = SweptEvent.of(needed.feed(), mark);
+            return !needed.includes(event) || visitor.test(event);
+          });
     }
-    return !found.isEmpty();
   }
 
   static List<SweptEvent> find(FindDeletions request, ReadHandle handle) {
@@ -172,13 +191,12 @@ final class DeletionMarks {
   private static Optional<SweptEvent> lastRemoved(
       NeededEvents needed, int topic, ReadHandle handle) {
     var last = new ArrayDeque<SweptEvent>();
-    RemovalMarks.scan(
+    scanRemoved(
+        needed,
         topic,
-        needed.lowestRemoval(),
         handle,
-        mark -> {
-          var event = SweptEvent.of(needed.feed(), mark);
-          if (needed.includes(event) && (last.isEmpty() || last.peek().offset() < event.offset())) {
+        event -> {
+          if (last.isEmpty() || last.peek().offset() < event.offset()) {
             last.clear();
             last.add(event);
           }

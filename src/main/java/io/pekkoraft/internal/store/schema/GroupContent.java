@@ -160,7 +160,8 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /**
-   * @param removal selects the events that it has deleted; empty for those of other deletions
+   * @param removal selects the events that it has deleted. If empty, the result has the marks of
+   *     other deletions, and the summaries of the removals
    */
   private List<DeletionMark> marksOfUnswept(String id, Optional<Removal> removal) {
     var keys = new Keys(id);
@@ -174,6 +175,8 @@ public record GroupContent(ReadHandle handle) {
           var stored = Events.Stored.decode(value);
           if (Removal.deleting(Keys.numberOf(key), removals).equals(removal)) {
             marks.add(marks.topicsOf(stored.event()), stored.offset());
+          } else if (removal.isEmpty()) {
+            marks.add(RemovalMarks.summariesOf(marks.topicsOf(stored.event())), stored.offset());
           }
           return true;
         });

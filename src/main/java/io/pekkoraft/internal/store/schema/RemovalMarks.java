@@ -10,6 +10,7 @@ import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -23,13 +24,27 @@ import java.util.function.Predicate;
  * <p>Unlike {@link DeletionMarks}, these marks are not merged within a slice. A merged mark could
  * pair the late event of an old removal with the offset of a new removal, and so report a gap that
  * no projection has. The marks are ordered by the offset of the removal, which is above those of
- * its events. So a projection that has caught up passes none of them.
+ * its events. So a new projection passes none of the earlier ones.
+ *
+ * <p>An older projection would have to read the mark of each removal since its offset, for each
+ * page and each status. So a removal also raises a merged {@link DeletionMarks deletion mark} under
+ * a {@linkplain #summaryOf summary topic}. If no summary is above the projection's offset, it has
+ * processed the events of all removed entities.
  */
 final class RemovalMarks {
   /** Bounds the marks and the events that {@link #findShared} reads. */
   private static final int MAX_READS = 4096;
 
   private RemovalMarks() {}
+
+  /** The topic whose deletion marks have the last removed event of a topic in each slice. */
+  static int summaryOf(int topic) {
+    return ~topic;
+  }
+
+  static List<Integer> summariesOf(List<Integer> topics) {
+    return topics.stream().map(RemovalMarks::summaryOf).toList();
+  }
 
   /** A later batch of the same sweep overwrites the mark, because it has later events. */
   static void put(DeletionMark mark, Mutations.Builder changes) {

@@ -18,14 +18,17 @@ import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
 import io.pekkoraft.internal.store.FeedRequests.FindSharedRemoval;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
+import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
 import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.InMemoryClient;
 import io.pekkoraft.internal.store.TestEvents;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -72,7 +75,7 @@ class RemovalTest {
     assertThat(page(before, before - 1).hasGap()).isTrue();
     assertThat(page(before, before).hasGap()).isFalse();
     assertThat(page(SourceStarts.BEGINNING, 0).hasGap()).isTrue();
-    assertThat(keyKinds(group)).doesNotContain("q", "x", "X");
+    assertThat(keyKinds(group)).doesNotContain("q");
   }
 
   @Test
@@ -197,6 +200,46 @@ class RemovalTest {
   }
 
   @Test
+  @DisplayName("neither a rebuild nor a view that is behind reads the mark of each removed entity")
+  void manyRemovals() {
+    var ids = IntStream.range(0, 100).mapToObj(it -> "Cart|" + it).toList();
+    ids.forEach(id -> group.execute(append(id, 1, 1)));
+    var processedTo = store.end();
+    ids.forEach(id -> group.execute(new DeleteEntity(id, 1)));
+
+    var ofRebuild = new NeededEvents(TAG, 0, 0, store.end());
+    var ofOldView = new NeededEvents(TAG, processedTo, 0, SourceStarts.BEGINNING);
+    for (var needed : List.of(ofRebuild, ofOldView)) {
+      var handle = new ScanCounter();
+      assertThat(DeletionMarks.hasGap(needed, handle)).isFalse();
+      assertThat(DeletionMarks.find(new FindDeletions(0, List.of(needed), false), handle))
+          .isEmpty();
+      assertThat(handle.visited).isLessThanOrEqualTo(2);
+    }
+  }
+
+  /** Counts the keys that forward scans of the group visit. */
+  private final class ScanCounter extends InMemoryHandle {
+    int visited;
+
+    @Override
+    public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+      group.scan(
+          from,
+          to,
+          (key, value) -> {
+            visited++;
+            return visitor.test(key, value);
+          });
+    }
+
+    @Override
+    public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+      group.scanBackward(from, to, visitor);
+    }
+  }
+
+  @Test
   @DisplayName("a purge leaves no removal that could hide the events of a new copy")
   void purged() {
     holdBack();
@@ -220,7 +263,8 @@ class RemovalTest {
 
     forceSweep();
 
-    assertThat(held).hasSize(4).allMatch(it -> it.offset() == last && it.removedAt() > last);
+    assertThat(held).hasSize(8).allMatch(it -> it.offset() == last);
+    assertThat(held).filteredOn(it -> it.removedAt() > last).hasSize(4);
     assertThat(exportedMarks()).isEqualTo(held);
   }
 

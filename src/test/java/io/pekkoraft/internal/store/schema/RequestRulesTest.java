@@ -278,7 +278,7 @@ class RequestRulesTest {
 
     assertThat(store.execute(new DeleteEntity(ID, 3000))).isEqualTo(3001);
 
-    assertThat(keyKinds(store)).isEqualTo("QQQQhn");
+    assertThat(keyKinds(store)).isEqualTo("QQQQXXXXhnxxxx");
     assertRefused(
         new Append(ID, Append.ANY, List.of(event(3001, "w", 2))),
         SequenceConflict.class,
