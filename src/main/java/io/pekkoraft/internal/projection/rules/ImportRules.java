@@ -26,6 +26,10 @@ record ImportRules(StoredGeneration generation) {
         if (!state.gap().equals(Gap.NONE)) {
           change.put(keys.gap(), ProjectionRecords.encode(state.gap()));
         }
+        if (!state.gap().rejections().isEmpty()) {
+          var rejections = ProjectionRecords.encodeRejections(state.gap().rejections());
+          change.put(keys.rejections(), rejections);
+        }
         if (!state.formerSources().isEmpty()) {
           change.put(keys.formerSources(), ProjectionRecords.encodeFeeds(state.formerSources()));
         }

@@ -14,8 +14,7 @@ import java.util.stream.Stream;
  * @param consentTo an operator would accept missing events up to this offset, but none is known to
  *     be missing; 0 if not. It is not exported, so after an import the operator is asked again
  * @param starts tell which removed entities are no gap: see {@link SourceStarts}
- * @param rejections the instances of a view that could not begin because of a gap. They are not
- *     exported, because an instance is rejected again when it next starts
+ * @param rejections the instances of a view that could not begin because of a gap
  */
 public record Gap(
     long acceptedTo,

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.internal.projection.state.Gap.Rejection;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.Skip;
 import io.pekkoraft.internal.store.Feed;
@@ -182,7 +183,8 @@ public sealed interface Line {
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) @JsonFormat(shape = STRING) long gapAcceptedTo,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean missedEvents,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Feed> formerSources,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Share> sourceStarts)
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Share> sourceStarts,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Rejection> rejections)
       implements Line {}
 
   /**

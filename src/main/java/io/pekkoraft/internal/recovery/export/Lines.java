@@ -246,7 +246,8 @@ final class Lines {
             state.formerSources(),
             state.gap().starts().stream()
                 .map(it -> new Line.Share(it.source(), it.offset()))
-                .toList()));
+                .toList(),
+            state.gap().rejections()));
     for (var it : group.skips(state)) {
       var time = Instant.ofEpochMilli(it.at());
       add(

@@ -183,7 +183,7 @@ final class ProjectionLines {
   }
 
   private Gap gap() {
-    var gap = new Gap(line.gapAcceptedTo(), line.missedEvents());
+    var gap = new Gap(line.gapAcceptedTo(), line.missedEvents()).withRejections(line.rejections());
     for (var start : line.sourceStarts()) {
       gap = gap.withStart(new Gap.Start(start.source(), start.after()));
     }

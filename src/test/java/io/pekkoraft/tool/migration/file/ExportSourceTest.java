@@ -17,12 +17,17 @@ import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.internal.projection.admin.SkippedEvent;
+import io.pekkoraft.internal.projection.state.Gap;
 import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordRejection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
@@ -351,6 +356,34 @@ class ExportSourceTest {
 
     try (var app = new App("sliced-copy", 1)) {
       assertThat(Positions.of(app.ask(read))).isEqualTo(positions);
+    }
+  }
+
+  @Test
+  @DisplayName("a rejected instance, a retired one and a failed index stay what they are")
+  void troubledViews() throws Exception {
+    var read = new ReadProjection("troubled", Optional.empty(), false);
+    var rejection = new Gap.Rejection("other", new Feed(Feed.Kind.EVENTS_BY_TAG, "b"));
+    var source = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
+    try (var app = new App("troubled", 1)) {
+      app.ask(TestRows.register("troubled", TestRows.INDEXES));
+      app.ask(new FixStart("troubled", 0, new Gap.Start(source, 7), SourceStarts.PENDING));
+      app.ask(TestRows.commit("troubled", TestRows.put("ann", "value", "\0i\0")));
+      app.ask(new RecordRejection("troubled", 0, rejection));
+      assertThat(app.ask(new RetireInstance("troubled", 0, "k", 0))).isTrue();
+      assertThat(app.ask(read).gap().rejections()).containsExactly(rejection);
+      app.export("troubled.jsonl");
+    }
+
+    Shell.run(migrate("troubled.jsonl", "troubled-copy", 2)).exits(0);
+
+    try (var app = new App("troubled-copy", 2)) {
+      var state = app.ask(read);
+      assertThat(state.view().orElseThrow().indexes().hasFailed("i")).isTrue();
+      assertThat(state.instanceOrNew("k").isGivenUp()).isTrue();
+      assertThat(state.gap().startOf(source)).contains(7L);
+      var rows = ViewReader.of(app.system, View.of("troubled", String.class));
+      assertThatThrownBy(() -> await(rows.get("ann"))).hasMessageContaining("other was rejected");
     }
   }
 
