@@ -10,6 +10,8 @@ import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.store.FeedRequests.EventPlace;
+import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.javadsl.RaftProjection;
@@ -233,6 +235,26 @@ class SeveralTypesTest extends ProjectionFixture {
     awaitValue(this::row, writtenOf("O")::equals);
     write("CO");
     assertThat(currentRow("O")).isEqualTo(writtenOf("O"));
+  }
+
+  @Test
+  @DisplayName("one forced rebuild adds a type of which retention has deleted events")
+  void addedAfterRetention() throws Exception {
+    var shortened = write("O");
+    await(PluginStore.get(system).ask(new DeleteEvents(shortened, 1)));
+    awaitValue(
+        () -> await(stored.client().ask(new LocateEvent(shortened, 1), LONG)),
+        EventPlace::hasSweptEvents);
+    write("OC");
+    spawn(viewOf("C"));
+    currentRow("C");
+    stopAll();
+    spawn(viewOf("CO"));
+    assertThat(awaitFailure()).contains("ctl rebuild " + name, "--force");
+
+    await(RaftStore.get(system).projections().rebuild(name, /* force= */ true));
+
+    awaitValue(this::row, List.of("O1", "C2")::equals);
   }
 
   @Test

@@ -282,12 +282,6 @@ public final class ProjectionAdmin {
         Positions.of(state).stream()
             .map(it -> new NeededEvents(it.feed(), 0, 0, removedTo))
             .toList();
-    // An instance without sources may have been refused for a gap, or may just be starting.
-    var hasUnknownSources =
-        state.live().stream()
-            .filter(generation -> !RebuildRules.hasForeignSource(generation))
-            .flatMap(generation -> generation.instances().stream())
-            .anyMatch(it -> it.sources().isEmpty());
     return gaps.anySwept(needed)
         .thenCompose(
             hasGap -> {
@@ -297,7 +291,9 @@ public final class ProjectionAdmin {
               if (hasGap) {
                 return gaps.accept();
               }
-              return force && hasUnknownSources ? gaps.consent() : completedStage(Done.done());
+              // The store may not know all sources: an instance may have been rejected, may be
+              // starting, or may add an entity type.
+              return force ? gaps.consent() : completedStage(Done.done());
             });
   }
 
