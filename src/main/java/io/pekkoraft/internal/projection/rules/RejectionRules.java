@@ -99,7 +99,12 @@ record RejectionRules(StoredGeneration generation) {
               + " was rejected, since events of its source were deleted. To do without these"
               + " events, run `pekko-raft ctl rebuild "
               + generation.name()
-              + " --force`, or wrap the source with RaftProjection.acceptingGap.");
+              + " --force`, or wrap the source with RaftProjection.acceptingGap. If the application"
+              + " no longer starts that instance, run `pekko-raft ctl retire "
+              + generation.name()
+              + " "
+              + rejections.get(0).instance()
+              + "`.");
     }
   }
 }

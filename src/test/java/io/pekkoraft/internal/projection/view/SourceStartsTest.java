@@ -250,7 +250,8 @@ class SourceStartsTest {
     assertThatThrownBy(read()::join)
         .cause()
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContainingAll("instance own was rejected", "rebuild v --force", "acceptingGap");
+        .hasMessageContainingAll(
+            "instance own was rejected", "rebuild v --force", "acceptingGap", "ctl retire v own");
     assertThatThrownBy(() -> store.group.execute(TestRows.scan("v", Optional.empty(), 1)))
         .hasMessageContaining("was rejected");
     assertThat(now(stored.read(new ReadRows("v", 0, List.of(TestRows.key("k")))))).isCompleted();
