@@ -215,7 +215,11 @@ final class ArchiveCommands {
         description = "A time before the deletion, such as 2027-01-31T14:05:00Z.")
     private Instant time;
 
-    @Option(names = "--force", description = "Also brings back payloads that were replaced since.")
+    @Option(
+        names = "--force",
+        description =
+            "Also brings back payloads that were replaced since, and accepts that projections get"
+                + " only the events that retention had left.")
     private boolean forces;
 
     @Option(

@@ -2,8 +2,6 @@ package io.pekkoraft.internal.ops.erasure;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.pekkoraft.internal.core.common.util.Namespace;
-import io.pekkoraft.internal.core.common.util.PersistenceIds;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.projection.state.Omissions;
 import io.pekkoraft.internal.projection.state.Positions;
@@ -75,14 +73,7 @@ final class RemainingRows {
   }
 
   private boolean mayRead(Position position) {
-    return entity.map(id -> mayHave(position.feed(), id)).orElse(true);
-  }
-
-  /** The tags of a swept event are unknown. */
-  private static boolean mayHave(Feed feed, String id) {
-    return Namespace.of(feed.name()).contains(id)
-        && (!feed.isBySlices()
-            || Namespace.local(feed.name()).equals(PersistenceIds.typeOf(Namespace.local(id))));
+    return entity.map(id -> Positions.mayHaveEntity(position.feed(), id)).orElse(true);
   }
 
   private CompletionStage<Optional<String>> reasonOf(

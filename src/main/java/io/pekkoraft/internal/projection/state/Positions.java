@@ -3,6 +3,8 @@ package io.pekkoraft.internal.projection.state;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PersistenceIds;
 import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.store.Feed;
@@ -71,6 +73,13 @@ public final class Positions {
         .filter(Instance::isGivenUp)
         .flatMap(it -> of(it, state.offsetOf(it.key())).stream())
         .toList();
+  }
+
+  /** Whether a feed may have entries of an entity. The tags of a swept event are unknown. */
+  public static boolean mayHaveEntity(Feed feed, String id) {
+    return Namespace.of(feed.name()).contains(id)
+        && (!feed.isBySlices()
+            || Namespace.local(feed.name()).equals(PersistenceIds.typeOf(Namespace.local(id))));
   }
 
   /** The tags and entity types of one generation's source, each with all slices. */
