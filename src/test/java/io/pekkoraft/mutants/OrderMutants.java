@@ -29,7 +29,7 @@ final class OrderMutants {
                 PROMISE,
                 Story.SKEWED_CLOCKS,
                 edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept"))
-            .withFirstSeed(4),
+            .withFirstSeed(2),
         mutant(
             "the next writer begins below the ceiling of the watermarks",
             PROMISE,
