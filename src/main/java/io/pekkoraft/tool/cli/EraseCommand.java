@@ -128,6 +128,7 @@ final class EraseCommand extends EntityCommands.InNamespace {
                 + (force ? " Views were not checked, and may still have rows of the data." : "")
             : "Still to erase: "
                 + String.join(", ", remaining)
-                + ". A running node does so by itself; repeat this command to be sure.");
+                + ". A running node continues as soon as nothing holds it up. Repeat this command"
+                + " to wait for it.");
   }
 }
