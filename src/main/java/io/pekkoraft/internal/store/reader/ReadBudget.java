@@ -59,7 +59,10 @@ final class ReadBudget {
   void usedBy(FeedReader reader) {
     holders.remove(reader);
     holders.add(reader);
-    while (bufferedBytes > maxBufferedBytes) {
+    // The reply to a watch fills the buffers of several readers at once. Those that are not holders
+    // yet call this method next, so the budget can stay exceeded until the last of them has done
+    // so.
+    while (bufferedBytes > maxBufferedBytes && !holders.isEmpty()) {
       evict(holders.iterator().next());
     }
   }

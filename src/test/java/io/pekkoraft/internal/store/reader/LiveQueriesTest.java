@@ -1,12 +1,14 @@
 package io.pekkoraft.internal.store.reader;
 
 import static io.pekkoraft.internal.store.TestEvents.append;
+import static io.pekkoraft.internal.store.TestEvents.event;
 import static io.pekkoraft.internal.store.TestEvents.idInGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.Watch;
@@ -44,10 +46,11 @@ class LiveQueriesTest {
   private final Map<String, Integer> highestNumbers = new HashMap<>();
   private ScriptedStore store = new ScriptedStore(1);
   private CompletableFuture<?> pause = new CompletableFuture<>();
+  private long budgetBytes = 16 << 20;
 
   /** The readers of one node. A test can hold back their requests, and the store's replies. */
   private final class Node implements TestClient {
-    final Readers readers = new Readers(this, host, Duration.ZERO, 16 << 20);
+    final Readers readers = new Readers(this, host, Duration.ZERO, budgetBytes);
     final List<EventRequest<?>> requests = new ArrayList<>();
     final List<Runnable> delayed = new ArrayList<>();
     Predicate<EventRequest<?>> delays = request -> false;
@@ -393,6 +396,26 @@ class LiveQueriesTest {
     query.resume();
 
     assertThat(query.numbersOf(LOWER_ID)).containsExactly(1L, 2L, 3L, 4L, 5L, 6L);
+  }
+
+  @Test
+  @DisplayName("a page beyond the budget fails no query, although another query is woken first")
+  void pageBeyondBudget() {
+    budgetBytes = 1000;
+    var node = new Node();
+    var withoutPage = node.query(new Feed(Kind.EVENTS_BY_ID, LOWER_ID));
+    var withPage = node.query(LOWER_SLICES);
+    warmUp(LOWER_ID);
+    node.readers.budget.evict(withPage.reader);
+
+    store.write(new Append(LOWER_ID, 3, List.of(event(4, "w", 5000))));
+    host.runTasks();
+
+    for (var query : List.of(withoutPage, withPage)) {
+      assertThat(query.failure).isNull();
+      assertThat(query.numbersOf(LOWER_ID)).containsExactly(1L, 2L, 3L, 4L);
+    }
+    assertThat(node.readers.budget.bufferedBytes()).isZero();
   }
 
   @Test
