@@ -88,6 +88,14 @@ class ClusterRaftTest {
     return await(Health.get(nodes.system(node)).ready()).problems();
   }
 
+  /** The placement may transfer the leadership at any time, which ctl reports as a problem. */
+  private static String outputWhenHealthy(String endpoint, String command) throws Exception {
+    return awaitValue(
+            () -> Shell.run("ctl", "-e", endpoint, command, "--group", NAME),
+            outcome -> outcome.exitCode() == 0)
+        .out();
+  }
+
   @Test
   @DisplayName(
       "a group forms in a rollout, serves all nodes, replaces a lost replica, and is deleted")
@@ -136,10 +144,8 @@ class ClusterRaftTest {
     var port = FreePorts.next();
     await(RaftManagement.bind(nodes.system("client"), "127.0.0.1", port));
     var endpoint = "http://127.0.0.1:" + port;
-    assertThat(Shell.run("ctl", "-e", endpoint, "explain", "--group", NAME).exits(0).out())
-        .contains("s4 (");
-    assertThat(Shell.run("ctl", "-e", endpoint, "status", "--group", NAME).exits(0).out())
-        .contains("s1", "s3", "s4");
+    assertThat(outputWhenHealthy(endpoint, "explain")).contains("s4 (");
+    assertThat(outputWhenHealthy(endpoint, "status")).contains("s1", "s3", "s4");
     Shell.run("ctl", "-e", endpoint, "delete-group", NAME, "--in-use", "--yes").exits(0);
     for (var node : List.of("n1", "n2", "n3")) {
       awaitValue(
