@@ -29,6 +29,21 @@ final class ArchiveMutants {
             in("TrustedTimes", "if (!write.time().isTrusted() ||", "if ("),
             in("TrustedTimes", "if (!began.isTrusted())", "if (false)")),
         mutant(
+            "a machine set takes the first folder that seems unused",
+            PREFIX,
+            Story.MACHINE_SETS,
+            in("MachineSetUploader", "!countedIn.equals(Optional.of(generation))", "true")),
+        mutant(
+            "a machine set that has failed leaves a gap",
+            PREFIX,
+            Story.MACHINE_SETS,
+            in("MachineSetUploader", "unconfirmedManifest = Optional.of(manifest);", "")),
+        mutant(
+            "a machine set under a missing mount counts as stored",
+            PREFIX,
+            Story.MACHINE_SETS,
+            in("MachineSetUploader", "!archive.has(generation)", "false")),
+        mutant(
             "the archive ignores the uncertain time of a write",
             PREFIX,
             Story.ARCHIVE_TIMES,

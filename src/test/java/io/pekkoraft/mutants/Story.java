@@ -248,6 +248,7 @@ enum Story implements LongFunction<String> {
   STANDBY(1, new UnitTests("recovery.archive.StandbyTest")),
   ABANDONED_PROMOTION(1, new UnitTests("recovery.archive.AbandonedPromotionTest")),
   PROMOTION(1, new UnitTests("recovery.archive.PromotionTest")),
+  MACHINE_SETS(1, new UnitTests("recovery.archive.ArchivedMachinesTest")),
   LOCAL_RESTORE(1, new UnitTests("recovery.archive.LocalRestoreTest")),
   ARCHIVE_REQUESTS(1, new UnitTests("recovery.archive.ArchiverRequestsTest")),
   FORCED_FAILOVER(3, DisasterStories::forcedFailover),

@@ -168,10 +168,7 @@ public final class ArchiveTail implements RestoreSource {
   /** Changes whenever the {@link #newest} snapshots may have, and costs no download. */
   public String snapshotsVersion() {
     var generation = catalog().generation();
-    var set =
-        NewestSegment.lastExisting(
-            number -> archive.has(generation.machines(number) + BackupDirectory.CHECKSUMS), 0);
-    return generation.machines(set)
+    return new ArchivedMachines(archive).newestComplete(generation).orElse(generation.folder())
         + catalog().chains().stream().map(chain -> chain.base().folder()).toList();
   }
 

@@ -3,21 +3,17 @@ package io.pekkoraft.internal.recovery.archive;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
-import io.pekkoraft.internal.recovery.backup.BackupFiles;
-import io.pekkoraft.internal.recovery.backup.BackupUpload;
-import io.pekkoraft.internal.recovery.backup.MachineCopies;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
- * Writes and reads the snapshots of the machine groups in the archive. Segments can't hold their
+ * Reads and deletes the snapshots of the machine groups in the archive. Segments can't hold their
  * commands, because a restore has none of the application's classes to apply them. So the archiver
  * stores a <em>set</em> with a snapshot of each group, in the format of a backup. A restore takes
  * the newest set that is not after its time, or else the snapshots in its base backup.
@@ -29,26 +25,10 @@ import java.util.stream.LongStream;
  */
 record ArchivedMachines(Archive archive) {
   /** The file with the number of the newest segment when the set was taken. It needs no clock. */
-  private static final String SEGMENT = "segment.json";
+  static final String SEGMENT = "segment.json";
 
-  /**
-   * Uploads a set, reads it back, and returns its folder.
-   *
-   * @param latest the newest catalog after the snapshots were taken
-   * @param files see {@link MachineCopies#files}
-   */
-  String store(Catalog latest, BackupFiles files, IntConsumer throttle) {
-    var folder = latest.generation().machines(lastBegun(latest.generation()) + 1);
-    try (var upload = new BackupUpload(archive.store(), folder)) {
-      upload.putAll(files, throttle);
-      upload.put(SEGMENT, RecordJson.write(latest.end().segment()));
-      upload.finish();
-    }
-    new BackupDirectory(archive.store(), folder).verifyFiles(size -> throttle.accept((int) size));
-    return folder;
-  }
-
-  private long lastBegun(Generation generation) {
+  /** The number of the newest set that has a manifest; 0 if there is none. */
+  long lastBegun(Generation generation) {
     return NewestSegment.lastExisting(
         number -> archive.has(generation.machines(number) + BackupDirectory.MANIFEST), 0);
   }
@@ -58,6 +38,13 @@ record ArchivedMachines(Archive archive) {
     return LongStream.iterate(lastBegun(generation), number -> number > 0, number -> number - 1)
         .mapToObj(generation::machines)
         .toList();
+  }
+
+  /** The folder of a generation's newest complete set. This downloads nothing. */
+  Optional<String> newestComplete(Generation generation) {
+    return foldersOf(generation).stream()
+        .filter(folder -> archive.has(folder + BackupDirectory.CHECKSUMS))
+        .findFirst();
   }
 
   /**

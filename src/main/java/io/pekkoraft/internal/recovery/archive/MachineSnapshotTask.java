@@ -41,6 +41,7 @@ import java.util.function.Predicate;
  */
 final class MachineSnapshotTask implements Job {
   private final ArchivedMachines archived;
+  private final MachineSetUploader uploader;
   private final Archiver archiver;
   private final MachineSnapshots snapshots;
   private final Duration interval;
@@ -110,6 +111,7 @@ final class MachineSnapshotTask implements Job {
       Executor threads,
       IntConsumer throttle) {
     this.archived = new ArchivedMachines(archive);
+    this.uploader = new MachineSetUploader(archive);
     this.archiver = archiver;
     this.snapshots = snapshots;
     this.interval = settings.machineInterval();
@@ -211,7 +213,7 @@ final class MachineSnapshotTask implements Job {
       var ended = now().plusMillis(1);
       var latest = archiver.requireWriting(own);
       var folder =
-          archived.store(latest, copies.files(latest.format(), began, ended, unchanged), throttle);
+          uploader.store(latest, copies.files(latest.format(), began, ended, unchanged), throttle);
       var lastIndexes = copies.lastIndexes();
       var folders = new TreeMap<>(unchanged);
       lastIndexes.forEach((group, index) -> index.ifPresent(copied -> folders.put(group, folder)));

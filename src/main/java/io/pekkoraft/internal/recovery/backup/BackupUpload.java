@@ -68,14 +68,17 @@ public final class BackupUpload implements AutoCloseable {
    * @param onChunk gets the size of each chunk, and may pause or throw
    */
   public void putAll(BackupFiles source, IntConsumer onChunk) {
-    for (var file : source.files()) {
-      var chunk = Stages.await(source.next(file));
-      for (; chunk.size() > 0; chunk = Stages.await(source.next(file))) {
-        onChunk.accept(chunk.size());
-        append(file, chunk);
-      }
-      endFile(file);
+    source.files().forEach(file -> put(file, source, onChunk));
+  }
+
+  /** Like {@link #putAll}, for the next file of the source. */
+  public void put(String file, BackupFiles source, IntConsumer onChunk) {
+    var chunk = Stages.await(source.next(file));
+    for (; chunk.size() > 0; chunk = Stages.await(source.next(file))) {
+      onChunk.accept(chunk.size());
+      append(file, chunk);
     }
+    endFile(file);
   }
 
   public void finish() {

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -17,6 +20,8 @@ import org.junit.jupiter.api.Test;
 /** Which snapshots of the machine groups a restore takes from the archive, and when they expire. */
 class ArchivedMachinesTest extends ArchiveFixture {
   private static final List<String> BOTH = List.of("jobs", "locks");
+
+  private final MachineSetUploader uploader = new MachineSetUploader(cluster.archive);
 
   ArchivedMachinesTest() {
     super(1);
@@ -32,7 +37,7 @@ class ArchivedMachinesTest extends ArchiveFixture {
     cluster.pass(Duration.ofSeconds(1));
     var time = cluster.now();
     var files = ModelBackup.ofMachines(time, groups, missing);
-    new ArchivedMachines(cluster.archive).store(catalog(), files, size -> {});
+    uploader.store(catalog(), files, size -> {});
     writeAndArchive();
     return time;
   }
@@ -42,7 +47,7 @@ class ArchivedMachinesTest extends ArchiveFixture {
     cluster.pass(Duration.ofSeconds(1));
     var time = cluster.now();
     var files = ModelBackup.ofMachines(time, List.of("locks"), List.of(), Map.of("jobs", folder));
-    new ArchivedMachines(cluster.archive).store(catalog(), files, size -> {});
+    uploader.store(catalog(), files, size -> {});
     writeAndArchive();
     return time;
   }
@@ -109,6 +114,84 @@ class ArchivedMachinesTest extends ArchiveFixture {
     verify();
     var third = storeBoth();
     assertThat(newest()).isEqualTo(Map.of("jobs", third, "locks", third));
+  }
+
+  /** Fails more often than a reader looks ahead for the next set. */
+  private void failRepeatedly(Catalog latest) {
+    for (var attempt = 0; attempt < 6; attempt++) {
+      var files = ModelBackup.ofMachines(cluster.now().plusMillis(attempt), BOTH, List.of());
+      assertThatThrownBy(() -> uploader.store(latest, files, size -> {}))
+          .isInstanceOf(BackupException.class);
+    }
+  }
+
+  @Test
+  @DisplayName("uploads that time out neither hide a later set, nor damage it when they arrive")
+  void lateUploads() {
+    var late = new ArrayList<Runnable>();
+    store.upload =
+        upload -> {
+          late.add(upload);
+          throw store.failure("", new IOException("timed out"));
+        };
+    failRepeatedly(catalog());
+    store.upload = Runnable::run;
+
+    var stored = storeBoth();
+
+    assertThat(newest()).isEqualTo(Map.of("jobs", stored, "locks", stored));
+    late.forEach(Runnable::run);
+    assertThat(newest()).isEqualTo(Map.of("jobs", stored, "locks", stored));
+    verify();
+  }
+
+  @Test
+  @DisplayName("a set that begins without the mount does not replace the first set")
+  void mountReturns() {
+    var first = storeBoth();
+    var latest = catalog();
+    var mounted = store.objects;
+    store.objects = new TreeMap<>();
+    store.upload =
+        upload -> {
+          store.objects = mounted;
+          upload.run();
+        };
+
+    var second = first.plusMillis(1);
+    uploader.store(latest, ModelBackup.ofMachines(second, BOTH, List.of()), size -> {});
+
+    assertThat(newest()).isEqualTo(Map.of("jobs", second, "locks", second));
+    verify();
+  }
+
+  @Test
+  @DisplayName("a set under a missing mount does not count as stored, and hides no later set")
+  void missingMount() {
+    var latest = catalog();
+    var mounted = store.objects;
+    store.objects = new TreeMap<>();
+    failRepeatedly(latest);
+    store.objects = mounted;
+
+    var stored = storeBoth();
+
+    assertThat(newest()).isEqualTo(Map.of("jobs", stored, "locks", stored));
+  }
+
+  @Test
+  @DisplayName("a standby notices a complete set that follows many unfinished ones")
+  void afterUnfinishedSets() {
+    for (var set = 0; set < 6; set++) {
+      storeBoth();
+      store.objects.remove(lastObject("checksums"));
+    }
+    var machines = new ArchivedMachines(cluster.archive);
+    assertThat(machines.newestComplete(catalog().generation())).isEmpty();
+
+    storeBoth();
+
+    assertThat(machines.newestComplete(catalog().generation())).contains(newestFolder());
   }
 
   @Test

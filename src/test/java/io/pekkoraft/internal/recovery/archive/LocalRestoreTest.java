@@ -228,7 +228,7 @@ class LocalRestoreTest extends StandbyFixture {
 
   private void storeMachines() {
     var saved = ModelBackup.ofMachines(cluster.now(), List.of("locks"), List.of());
-    new ArchivedMachines(cluster.archive).store(catalog(), saved, size -> {});
+    new MachineSetUploader(cluster.archive).store(catalog(), saved, size -> {});
   }
 
   @Test

@@ -265,7 +265,7 @@ class PromotionTest extends StandbyFixture {
 
   private String storeMachines() {
     var files = ModelBackup.ofMachines(cluster.now(), List.of("locks"), List.of());
-    new ArchivedMachines(cluster.archive).store(catalog(), files, size -> {});
+    new MachineSetUploader(cluster.archive).store(catalog(), files, size -> {});
     var sets = store.named("locks.snapshot");
     return sets.get(sets.size() - 1).replace("locks.snapshot", "");
   }
