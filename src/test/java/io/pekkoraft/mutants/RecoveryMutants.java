@@ -164,6 +164,16 @@ final class RecoveryMutants {
             Story.PARTLY_REJECTED_CLEANUP,
             edit(CLEANUP, "results.size() > 1 || ", "")),
         mutant(
+            "a late conflict hides that some snapshots were deleted",
+            EXACT,
+            Story.LATE_CONFLICT_OF_CLEANUP,
+            edit(CLEANUP, "isDone || planned.size() == 1", "true")),
+        mutant(
+            "a late conflict hides that an entity was deleted before its reset",
+            EXACT,
+            Story.LATE_CONFLICT_OF_CLEANUP,
+            edit(CLEANUP, "failedStage(explainReset(id, failure))", "failedStage(failure)")),
+        mutant(
             "a cleanup deletes one event more than its preview says",
             EXACT,
             Story.NEEDED_SNAPSHOT,

@@ -211,6 +211,7 @@ enum Story implements LongFunction<String> {
   SNAPSHOT_OF_REPLACED_EVENT(1, RepairCommandStories::lateSnapshot),
   LOST_REPLY_OF_REPAIR(1, new UnitTests("store.client.WriterClientTest#conflictOfRepair")),
   PARTLY_REJECTED_CLEANUP(1, new UnitTests("ops.repair.ConsequencesTest#partlyRejected")),
+  LATE_CONFLICT_OF_CLEANUP(1, new UnitTests("ops.repair.ConsequencesTest")),
   NEEDED_SNAPSHOT(1, RepairCommandStories::neededSnapshot),
   UNREAD_DAMAGE(3, UpkeepStories::flippedBit),
   DIVERGENCE(1, UpkeepStories::divergence),

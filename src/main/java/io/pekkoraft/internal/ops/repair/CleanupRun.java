@@ -1,10 +1,12 @@
 package io.pekkoraft.internal.ops.repair;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
+import static java.util.concurrent.CompletableFuture.failedStage;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.ops.repair.Cleanup.Data;
@@ -13,6 +15,7 @@ import io.pekkoraft.internal.ops.repair.RepairReport.Status;
 import io.pekkoraft.internal.store.EventRequest.Prune;
 import io.pekkoraft.internal.store.IdSummary;
 import io.pekkoraft.internal.store.Inventory;
+import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.client.IdListing;
@@ -25,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -162,7 +166,7 @@ public final class CleanupRun {
         switch (cleanup.data()) {
           case ENTITIES -> deleteEntity(entity, change.id());
           case EVENTS -> store.tryToWrite(change.description(), ofEvents(entity));
-          case SNAPSHOTS -> store.tryToWrite(change.description(), ofSnapshots(entity));
+          case SNAPSHOTS -> deleteSnapshots(entity, change);
         };
     return result.thenApply(
         isDone -> Consequences.ended(change, isDone ? Status.DONE : Status.SKIPPED));
@@ -176,6 +180,38 @@ public final class CleanupRun {
         entity.newestSnapshot(Long.MAX_VALUE),
         lastEvent(entity) + 1,
         entity.repairedAt());
+  }
+
+  /**
+   * The writer deletes many snapshots in several batches, and a later batch can have a conflict. So
+   * a conflict proves that nothing was deleted only if the snapshots are still there.
+   */
+  private CompletionStage<Boolean> deleteSnapshots(Inventory entity, Change change) {
+    var planned = entity.snapshotsIn(cleanup.from(), lastSnapshot());
+    return store
+        .tryToWrite(change.description(), ofSnapshots(entity))
+        .thenCompose(
+            isDone ->
+                isDone || planned.size() == 1
+                    ? completedStage(isDone)
+                    : requireSnapshots(change.id(), planned).thenApply(kept -> false));
+  }
+
+  private CompletionStage<Void> requireSnapshots(String id, List<Long> planned) {
+    return store
+        .inspect(id)
+        .handle(
+            (now, failure) -> {
+              if (failure != null
+                  || !Set.copyOf(now.snapshotsIn(cleanup.from(), lastSnapshot()))
+                      .containsAll(planned)) {
+                throw new OutcomeUnknown(
+                    id
+                        + " was changed meanwhile, and the cleanup may have deleted some of its"
+                        + " snapshots. Run it again to see what is left.");
+              }
+              return null;
+            });
   }
 
   private Prune ofSnapshots(Inventory entity) {
@@ -203,8 +239,20 @@ public final class CleanupRun {
         .thenCompose(
             isDone -> {
               var resets = isDone && has(RepairOption.RESET_NUMBERS);
-              return store.reset(id, resets, resets).thenApply(done -> isDone);
+              return store
+                  .reset(id, resets, resets)
+                  .thenApply(done -> isDone)
+                  .exceptionallyCompose(failure -> failedStage(explainReset(id, failure)));
             });
+  }
+
+  /** The conflict of a reset would otherwise read as if the entity had been left alone. */
+  private static Throwable explainReset(String id, Throwable failure) {
+    return Causes.unwrapped(failure) instanceof SequenceConflict conflict
+        ? new IllegalStateException(
+            id + " was deleted, but its numbers are not reset, because it was then written again.",
+            conflict)
+        : failure;
   }
 
   /** A reset also concerns the tombstones of earlier deletions. */

@@ -120,6 +120,45 @@ class ConsequencesTest {
   }
 
   @Test
+  @DisplayName("a deletion of snapshots with a conflict after its first batch is not skipped")
+  void conflictAfterFirstBatch() throws Exception {
+    store.write(TestEvents.append(ID, 1, 2));
+    for (var number = 1; number <= 2; number++) {
+      var snapshot = new SnapshotRecord(number, 7, codec.encodeAsync("s").join());
+      store.write(new SaveSnapshot(ID, snapshot));
+    }
+    store.beforeEachRequest(
+        request -> {
+          if (request instanceof Prune) {
+            store.beforeEachRequest(later -> {});
+            // The first call stands for the first batch, and the second one causes the conflict.
+            changes.await(changes.deleteOldSnapshots(ID, 1, Long.MAX_VALUE));
+            changes.await(changes.deleteEventsTo(ID, 2));
+          }
+        });
+
+    assertThatThrownBy(() -> cleanUp(Data.SNAPSHOTS)).isInstanceOf(OutcomeUnknown.class);
+  }
+
+  @Test
+  @DisplayName("the conflict of a reset says that the entity was deleted")
+  void conflictOfReset() throws Exception {
+    append(ID);
+    store.beforeEachRequest(
+        request -> {
+          if (request instanceof ResetNumbers reset) {
+            store.beforeEachRequest(later -> {});
+            var next = (int) reset.sequenceNr() + 1;
+            changes.await(changes.ask(TestEvents.append(ID, next, next)));
+          }
+        });
+    var cleanup = Cleanup.ofId(Data.ENTITIES, ID).with(RepairOption.RESET_NUMBERS);
+
+    assertThatThrownBy(() -> CleanupRun.applyAll(preview(cleanup), runOf(cleanup)::apply))
+        .hasMessageContaining("was deleted, but its numbers are not reset");
+  }
+
+  @Test
   @DisplayName("a cleanup that has made a change does not fail as if it had had no effect")
   void partlyRejected() throws Exception {
     List<String> ids = List.of(ID, "Cart|2", "Cart|3");
