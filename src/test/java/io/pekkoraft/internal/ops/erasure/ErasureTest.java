@@ -22,12 +22,15 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi;
+import io.pekkoraft.internal.projection.state.Gap;
 import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
@@ -335,10 +338,16 @@ class ErasureTest {
     assertThat(catchThrowable(other::stored)).hasMessageContaining("No other node");
   }
 
-  /** Leaves a view that never runs, and an entity with the secret that this view would read. */
+  /**
+   * Leaves a view that has started and stalled, and an entity with the secret that this view would
+   * read. A view that had not started yet would ignore an erased entity.
+   */
   private void secretForStalledView(ActorSystem<?> node) throws Exception {
     store(node, snapshot(kept));
-    store(node, TestRows.register("stalled", List.of()));
+    var registration = TestRows.register("stalled", List.of());
+    store(node, registration);
+    var start = new Gap.Start(registration.sources().get(0), SourceStarts.BEGINNING);
+    store(node, new FixStart("stalled", 0, start, SourceStarts.PENDING));
     var event = new EventRecord(1, 0, "w", payload(secret), "", Optional.empty(), Set.of("a"));
     store(node, new EventRequest.Append("Note|a", 0, List.of(event)));
   }
