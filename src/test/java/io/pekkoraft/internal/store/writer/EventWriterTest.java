@@ -317,7 +317,7 @@ class EventWriterTest {
 
     assertThat(loaded.snapshot()).isEmpty();
     assertThat(loaded.page().events()).hasSize(1);
-    assertThat(keyKinds(group.data)).isEqualTo("EITTXXXXehllntvxxxx");
+    assertThat(keyKinds(group.data)).isEqualTo("EIQQQQTTXXXXehllntvxxxx");
   }
 
   @Test
