@@ -176,15 +176,23 @@ final class EntityLoad {
         (result, thrown) -> {
           var failure = Causes.unwrapped(thrown);
           waited(name, hosts.time().minus(began));
-          // A deletion uses up a number, so its repetition conflicts with it.
-          if (failure == null
-              || request instanceof DeleteEntity && failure instanceof SequenceConflict) {
+          if (failure == null || request instanceof DeleteEntity && isConflict(failure)) {
             hosts.later(Duration.ZERO, () -> onResult.accept(result));
           } else {
             failed(name, failure, false);
             hosts.later(Duration.ofMillis(100), () -> ask(request, onResult));
           }
         });
+  }
+
+  /**
+   * A deletion uses up a sequence number, so a retry conflicts with the first attempt. If the
+   * client made that retry itself, it reports the conflict as an unknown outcome.
+   */
+  private static boolean isConflict(Throwable failure) {
+    return failure instanceof SequenceConflict
+        || failure instanceof RaftException.OutcomeUnknown
+            && failure.getMessage().contains("another writer has changed it");
   }
 
   void waited(Object request, Duration wait) {
