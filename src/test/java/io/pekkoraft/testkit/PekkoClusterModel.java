@@ -274,10 +274,6 @@ final class PekkoClusterModel implements PekkoCluster, Members {
     overrides = availability;
   }
 
-  /** The model acts on changes in its own ticks. */
-  @Override
-  public void actOnChanges() {}
-
   /** The process ends a little later, and its supervisor restarts it. */
   @Override
   public void shutDown() {

@@ -20,7 +20,6 @@ public final class DowningActor extends AbstractActorWithTimers {
   private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
 
   private final Downing downing;
-  private final Members cluster;
   private final DowningNode node;
 
   private record Tick() implements DeadLetterSuppression {}
@@ -41,7 +40,6 @@ public final class DowningActor extends AbstractActorWithTimers {
     var self = getSelf();
     var environment =
         new ClusterEnvironment(system, cluster, content -> self.tell(new Received(content), self));
-    this.cluster = cluster;
     this.downing = Downing.get(system);
     this.node =
         new DowningNode(
@@ -55,16 +53,11 @@ public final class DowningActor extends AbstractActorWithTimers {
   @Override
   public Receive createReceive() {
     return receiveBuilder()
-        .match(Tick.class, tick -> onTick())
+        .match(Tick.class, tick -> run(node::tick))
         .match(
             Received.class,
             received -> run(() -> node.receive(LeaseFormat.read(received.content()))))
         .build();
-  }
-
-  private void onTick() {
-    run(node::tick);
-    run(cluster::actOnChanges);
   }
 
   /** A restart of this actor would forget when the lease ends. */

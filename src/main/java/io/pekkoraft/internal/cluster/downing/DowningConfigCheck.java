@@ -18,12 +18,11 @@ public final class DowningConfigCheck {
   private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
   private static final String CLUSTER = "pekko.cluster.";
   private static final String SHARD_LEASE = "sharding.use-lease";
-  private static final String SHARD_RETRY = "sharding.retry-interval";
   private static final String OWN_LEASE = "pekko-raft.lease";
   private static final String JOIN_DECIDER =
       "pekko.management.cluster.bootstrap.join-decider.class";
 
-  /** From this length on, an interval delays a failover noticeably. */
+  /** Pekko's default for its periodic tasks, which the include shortens. */
   private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);
 
   private DowningConfigCheck() {}
@@ -92,10 +91,13 @@ public final class DowningConfigCheck {
               "is added to each failover, although pekko-raft.downing.stop-margin has passed by"
                   + " then"));
     }
-    if (cluster.hasPath(SHARD_RETRY)
-        && cluster.getDuration(SHARD_RETRY).compareTo(SLOW_INTERVAL) >= 0) {
-      warnings.add(warning(cluster, SHARD_RETRY, "delays each failover"));
-    }
+    Stream.of(
+            "leader-actions-interval",
+            "unreachable-nodes-reaper-interval",
+            "sharding.retry-interval")
+        .filter(
+            key -> cluster.hasPath(key) && cluster.getDuration(key).compareTo(SLOW_INTERVAL) >= 0)
+        .forEach(key -> warnings.add(warning(cluster, key, "delays each failover")));
     warnings.addAll(singletonLeaseWarnings(cluster));
     if (hasLease(cluster, SHARD_LEASE) && !cluster.getString(SHARD_LEASE).equals(OWN_LEASE)) {
       warnings.add(warning(cluster, SHARD_LEASE, "delays each failover until that lease expires"));

@@ -17,10 +17,4 @@ public interface Members {
 
   /** Decides in place of Pekko's failure detector whether these members are available. */
   void overrideDetector(Map<NodeIncarnation, Boolean> availability);
-
-  /**
-   * Makes Pekko act now on what has changed, such as a member that no longer answers or has been
-   * downed. Pekko's own timers do that only once a second.
-   */
-  void actOnChanges();
 }

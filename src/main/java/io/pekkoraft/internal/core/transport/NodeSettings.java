@@ -28,8 +28,8 @@ public record NodeSettings(
     int maxPending,
     boolean acceptNewcomers) {
   /**
-   * How long a heartbeat waits for those of other groups to the same node. It is one tick of
-   * Pekko's scheduler. Leases are shortened by this wait.
+   * How long a heartbeat, or the reply to one, waits for those of other groups to the same node. It
+   * is one tick of Pekko's scheduler. Leases are shortened by up to twice this time.
    */
   public static final Duration HEARTBEAT_WAIT = Duration.ofMillis(10);
 

@@ -43,7 +43,7 @@ class DowningConfigCheckTest {
     "pekko.cluster.min-nr-of-members, 3",
     "pekko.cluster.role.app.min-nr-of-members, 2",
     "pekko.cluster.down-removal-margin, 20s",
-    "pekko.cluster.sharding.retry-interval, 1s",
+    "pekko.cluster.leader-actions-interval, 1s",
     "pekko.cluster.sharding.use-lease, other",
     "pekko.cluster.singleton.use-lease, pekko-raft.lease",
     "pekko.cluster.sharding.coordinator-singleton.use-lease, pekko-raft.lease",

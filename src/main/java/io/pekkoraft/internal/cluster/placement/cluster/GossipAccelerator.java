@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.cluster.placement.cluster;
 
-import io.pekkoraft.internal.core.common.pekko.ClusterTask;
+import io.pekkoraft.internal.core.common.pekko.GossipTrigger;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import java.time.Duration;
 import org.apache.pekko.actor.AbstractActorWithTimers;
@@ -11,6 +11,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.MemberStatus;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes Pekko Cluster gossip ten times a second while its membership changes.
@@ -22,25 +24,30 @@ import org.apache.pekko.cluster.MemberStatus;
  * change, until all members are up and reachable and have seen that state.
  */
 public final class GossipAccelerator extends AbstractActorWithTimers {
+  private static final Logger LOG = LoggerFactory.getLogger(GossipAccelerator.class);
   private static final Duration INTERVAL = Duration.ofMillis(100);
 
   private final Cluster cluster = Cluster.get(getContext().getSystem());
-  private final Runnable trigger;
+  private final GossipTrigger trigger;
 
   private record Tick() implements DeadLetterSuppression {}
 
-  private GossipAccelerator(Runnable trigger) {
+  private GossipAccelerator(GossipTrigger trigger) {
     this.trigger = trigger;
   }
 
   /** Starts the actor. Call it once, in an actor system that has a Pekko Cluster. */
   public static void start(ActorSystem<?> system) {
-    var classic = (ExtendedActorSystem) system.classicSystem();
-    ClusterTask.GOSSIP
-        .triggerIn(classic)
-        .map(trigger -> Props.create(GossipAccelerator.class, () -> new GossipAccelerator(trigger)))
-        .map(props -> props.withDispatcher(RaftDispatchers.TIMERS_ID))
-        .ifPresent(props -> classic.systemActorOf(props, "raft-gossip-accelerator"));
+    var trigger = GossipTrigger.of(system);
+    if (trigger.isEmpty()) {
+      LOG.warn(
+          "Pekko Raft can't speed up the gossip of this version of Pekko, so a failover takes"
+              + " seconds longer. Set pekko.cluster.gossip-interval = 200ms.");
+      return;
+    }
+    var props = Props.create(GossipAccelerator.class, () -> new GossipAccelerator(trigger.get()));
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(props.withDispatcher(RaftDispatchers.TIMERS_ID), "raft-gossip-accelerator");
   }
 
   @Override
@@ -72,7 +79,7 @@ public final class GossipAccelerator extends AbstractActorWithTimers {
 
   private void gossip() {
     if (!cluster.isTerminated()) {
-      trigger.run();
+      trigger.gossip();
       getTimers().startSingleTimer(Tick.class, new Tick(), INTERVAL);
     }
   }

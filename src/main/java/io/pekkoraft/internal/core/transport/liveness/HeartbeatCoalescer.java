@@ -18,7 +18,7 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Combines heartbeats of many groups, and the replies to them, into one message for each
- * destination node. They are collected until a scheduled flush runs, or the message is full.
+ * destination node. Heartbeats are collected for a short time, or until the message is full.
  * Thread-safe.
  */
 public final class HeartbeatCoalescer {
@@ -70,7 +70,7 @@ public final class HeartbeatCoalescer {
 
   /**
    * @param maxBytes the maximum size of a coalesced message, in bytes
-   * @param scheduleFlush runs a task when the messages have waited long enough
+   * @param scheduleFlush runs a task when the heartbeats have waited long enough
    */
   public HeartbeatCoalescer(Sender sender, int maxBytes, Consumer<Runnable> scheduleFlush) {
     this.sender = sender;

@@ -88,13 +88,6 @@ public final class RaftNode implements Extension {
   private final NodeTransport directTransport;
   private final NodeTransport nodeTransport;
   private final HeartbeatCoalescer heartbeatCoalescer;
-
-  /**
-   * Combines the replies to coalesced heartbeats. Those have reached all their peers together, so
-   * the flush needs no timer: it only queues behind these peers on their dispatcher.
-   */
-  private final HeartbeatCoalescer replyCoalescer;
-
   private final UnansweredHeartbeats unansweredHeartbeats = new UnansweredHeartbeats();
   private final PeerAddresses peerAddresses = new PeerAddresses();
   private final NodeFailureDetector nodeFailureDetector;
@@ -144,9 +137,6 @@ public final class RaftNode implements Extension {
             nodeTransport::send,
             nodeTransport.maxContentBytes(),
             flush -> scheduleOnce(NodeSettings.HEARTBEAT_WAIT, flush));
-    this.replyCoalescer =
-        new HeartbeatCoalescer(
-            nodeTransport::send, nodeTransport.maxContentBytes(), dispatcher::execute);
     this.peerDiscovery = new PeerDiscovery(this, peerAddresses, () -> localPeers);
     inboundRequests.serve(PeerDiscovery.SERVICE, peerDiscovery);
     nodeFailureDetector.subscribe(this::onNodeEvent);
@@ -406,7 +396,7 @@ public final class RaftNode implements Extension {
   public void send(Address node, String group, PeerId to, Envelope envelope) {
     var delivery = delivery(group, to, envelope);
     if (unansweredHeartbeats.removeIfAnsweredBy(delivery)) {
-      replyCoalescer.add(node, delivery);
+      heartbeatCoalescer.add(node, delivery);
     } else {
       nodeTransport.send(node, delivery, nodeTransport.sizeOf(envelope.message()));
     }
