@@ -31,7 +31,7 @@ final class TableMutants {
             "view: a range is checked only by the number of its rows",
             SERIAL,
             Story.OVERLAPPING_RANGES,
-            edit(ROWS, "Math.max(0, revisions.getMax())", "read.newest()")),
+            edit(ROWS, "Math.max(0, revisions.getMax())", "read.newest()")).withFirstSeed(6),
         mutant(
             "view: a range is checked only by its newest row",
             SERIAL,
