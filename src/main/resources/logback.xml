@@ -29,7 +29,7 @@
   <!-- These warn of a failed node, and name it by its address or its peers. The ticket office demo
        turns that off: its user has killed the node, and its page shows the failover. -->
   <logger name="io.pekkoraft.internal.core.raft.peer.RaftEventLog" level="${FAILOVER_LOG:-INHERITED}"/>
-  <logger name="io.pekkoraft.internal.cluster.downing.Downing" level="${FAILOVER_LOG:-INHERITED}"/>
+  <logger name="io.pekkoraft.internal.cluster.downing.DowningExtension" level="${FAILOVER_LOG:-INHERITED}"/>
   <logger name="org.apache.pekko.cluster.Cluster" level="${FAILOVER_LOG:-INHERITED}"/>
   <logger name="org.apache.pekko.remote.artery.Association" level="${FAILOVER_LOG:-INHERITED}"/>
 

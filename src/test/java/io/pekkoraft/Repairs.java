@@ -3,8 +3,8 @@ package io.pekkoraft;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.ops.repair.Cleanup;
 import io.pekkoraft.internal.ops.repair.CleanupRun;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.EventReplacement;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
@@ -36,17 +36,17 @@ public final class Repairs {
     this.changes = new EntityChanges(Node.get(system).client(), timeout, Namespace.DEFAULT);
   }
 
-  public CompletionStage<RepairReport> preview(Cleanup cleanup) {
+  public CompletionStage<RepairReport> preview(CleanupScope cleanup) {
     return CompletableFuture.supplyAsync(
         () -> CleanupRun.previewAll(runOf(cleanup)::preview), callbacks);
   }
 
-  public CompletionStage<RepairReport> cleanUp(Cleanup cleanup, RepairReport preview) {
+  public CompletionStage<RepairReport> cleanUp(CleanupScope cleanup, RepairReport preview) {
     return CompletableFuture.supplyAsync(
         () -> CleanupRun.applyAll(preview, runOf(cleanup)::apply), callbacks);
   }
 
-  private CleanupRun runOf(Cleanup cleanup) {
+  private CleanupRun runOf(CleanupScope cleanup) {
     return new CleanupRun(
         system, cleanup, changes, Node.get(system).store().removalGuard()::requireUnused);
   }

@@ -14,10 +14,10 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.group.CatchUpWait;
-import io.pekkoraft.internal.core.group.Explanations;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.GroupGuardian;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.LeaderRouter;
@@ -213,7 +213,8 @@ public final class RaftAdmin {
    * reports that.
    */
   public CompletionStage<SortedMap<PeerId, Explanation>> explain() {
-    return Explanations.of(peers.system(), peers.group(), peers(), settings.client().timeout())
+    return ExplanationCollector.of(
+            peers.system(), peers.group(), peers(), settings.client().timeout())
         .thenApply(
             all -> {
               var byPeer = new TreeMap<PeerId, Explanation>();
@@ -398,10 +399,10 @@ public final class RaftAdmin {
   private CompletionStage<Done> askGuardian(
       Function<ActorRef<Done>, GroupGuardian.Message> message) {
     var guardianRef = guardian.orElseThrow();
-    return Ask.ask(peers.system(), guardianRef, message, settings.client().timeout())
+    return LocalAsk.ask(peers.system(), guardianRef, message, settings.client().timeout())
         .exceptionally(
             noReply -> {
-              throw Ask.hasStopped(guardianRef) ? groupStopped() : guardianTimedOut();
+              throw LocalAsk.hasStopped(guardianRef) ? groupStopped() : guardianTimedOut();
             });
   }
 
@@ -438,7 +439,7 @@ public final class RaftAdmin {
         .thenCompose(ready -> askGuardian(GroupGuardian.Stop::new))
         .exceptionallyCompose(
             failure ->
-                Ask.hasStopped(guardianRef)
+                LocalAsk.hasStopped(guardianRef)
                     ? CompletableFuture.completedStage(Done.done())
                     : CompletableFuture.failedStage(failure));
   }

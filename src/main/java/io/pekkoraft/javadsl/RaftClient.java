@@ -5,10 +5,10 @@ import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.PeerRegistry;
-import io.pekkoraft.internal.core.group.Subscriptions;
+import io.pekkoraft.internal.core.group.SubscriptionRegistry;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
 import io.pekkoraft.internal.core.group.client.RaftClientActor;
 import io.pekkoraft.protocol.RaftClientRequest;
@@ -63,7 +63,7 @@ public final class RaftClient {
   private final ActorSystem<?> system;
   private final String group;
   private final ActorRef<RaftClientRequest> client;
-  private final Subscriptions subscriptions;
+  private final SubscriptionRegistry subscriptions;
   private final Duration timeout;
 
   /** The end of the wait for the group's first leader, by the clock of {@link #registry}. */
@@ -81,7 +81,7 @@ public final class RaftClient {
     this.system = system;
     this.group = group;
     this.client = client;
-    this.subscriptions = Subscriptions.get(system);
+    this.subscriptions = SubscriptionRegistry.get(system);
     this.registry = PeerRegistry.get(system);
     this.startDeadline = registry.nanoTime() + startTime.toNanos();
     // Longer than the timeout of the client's actor, so that the actor's reply arrives first.
@@ -174,7 +174,7 @@ public final class RaftClient {
   private <Result> CompletionStage<Result> send(
       Function<ActorRef<StatusReply<Result>>, RaftClientRequest> request) {
     var result = new CompletableFuture<Result>();
-    Ask.<RaftClientRequest, StatusReply<Result>>ask(system, client, request, currentTimeout())
+    LocalAsk.<RaftClientRequest, StatusReply<Result>>ask(system, client, request, currentTimeout())
         .whenComplete((reply, failure) -> complete(result, reply, failure));
     return result;
   }
@@ -218,7 +218,7 @@ public final class RaftClient {
           .whenOpen(
               group,
               () ->
-                  Ask.<RaftClientRequest, Done>ask(
+                  LocalAsk.<RaftClientRequest, Done>ask(
                       system, client, RaftClientRequest.Close::new, currentTimeout().plus(timeout)))
           .whenComplete((done, ignoredFailure) -> newCloseResult.complete(Done.done()));
     }

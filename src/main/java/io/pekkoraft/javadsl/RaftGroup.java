@@ -13,9 +13,9 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.group.GroupDeletion;
 import io.pekkoraft.internal.core.group.GroupGuardian;
 import io.pekkoraft.internal.core.group.GroupNames;
@@ -25,7 +25,7 @@ import io.pekkoraft.internal.core.group.NotificationSource;
 import io.pekkoraft.internal.core.group.PeerFactory;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.PeerStorage;
-import io.pekkoraft.internal.core.group.Subscriptions;
+import io.pekkoraft.internal.core.group.SubscriptionRegistry;
 import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.core.group.client.SubscriptionStart;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
@@ -75,7 +75,7 @@ public final class RaftGroup {
   private final LeaderRouter router;
   private final RaftAdmin admin;
   private final boolean hasDirectCallbacks;
-  private final Subscriptions subscriptions;
+  private final SubscriptionRegistry subscriptions;
 
   /** Those that {@link #spawnWhileLeader} has registered, until they are stopped. */
   private final Set<LeaderActor> leaderActors;
@@ -106,7 +106,7 @@ public final class RaftGroup {
             peers, values, isStarting ? values.client().startTimeout() : Duration.ZERO);
     this.admin = new RaftAdmin(peers, ownPeers, values, guardian, router, isPlaced);
     this.hasDirectCallbacks = false;
-    this.subscriptions = Subscriptions.get(peers.system());
+    this.subscriptions = SubscriptionRegistry.get(peers.system());
     this.leaderActors = ConcurrentHashMap.newKeySet();
   }
 
@@ -409,7 +409,7 @@ public final class RaftGroup {
       return router.ask(retry, request);
     }
     var result = new CompletableFuture<R>();
-    router.askWithCallback(retry, request, Ask.completing(result));
+    router.askWithCallback(retry, request, LocalAsk.completing(result));
     return result;
   }
 
@@ -579,7 +579,7 @@ public final class RaftGroup {
     var actorsStopped = leaderActors.stream().map(LeaderActor::stop).toList();
     return actorsStopped.isEmpty()
         ? admin.stop()
-        : admin.stop().thenCombine(Stages.all(actorsStopped), (done, all) -> done);
+        : admin.stop().thenCombine(CompletionStages.all(actorsStopped), (done, all) -> done);
   }
 
   /**

@@ -48,7 +48,7 @@ public final class Cluster {
   private final World world;
   private final Oracles oracles;
   private final Network network;
-  private final Processes processes;
+  private final PeerProcesses processes;
   private final Clients clients;
   private final ReplayedLog replayedLog;
   private final SimulatedClient.Shared shared;
@@ -80,7 +80,7 @@ public final class Cluster {
     var checkNanos = settings.limits().stateCheckInterval().toNanos();
     oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / checkNanos));
     this.processes =
-        new Processes(world, trace, oracles, network, founders, machine, config, setup);
+        new PeerProcesses(world, trace, oracles, network, founders, machine, config, setup);
     this.replayedLog = new ReplayedLog(machine.get());
     this.shared =
         new SimulatedClient.Shared(

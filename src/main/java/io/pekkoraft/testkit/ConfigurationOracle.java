@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /** Checks the quorums of elections and commits, and the rules of membership changes (§6). */
 final class ConfigurationOracle {
   private final Oracles.Violations violations;
-  private final Disks disks;
+  private final DiskModels disks;
   private final Set<GroupId> groups = new HashSet<>();
 
   /** For each term, the last log index of its leader at the time of the election. */
@@ -45,7 +45,7 @@ final class ConfigurationOracle {
   /** A lost disk. Votes and acknowledgements that were sent before the loss may still count. */
   private record LostDisk(PeerId peer, PersistentState disk) {}
 
-  ConfigurationOracle(Oracles.Violations violations, Disks disks) {
+  ConfigurationOracle(Oracles.Violations violations, DiskModels disks) {
     this.violations = violations;
     this.disks = disks;
   }

@@ -335,7 +335,7 @@ public final class Disk {
   private void sync(Write write) {
     var isObserved =
         write.records().stream()
-            .allMatch(record -> record.persistenceId().contains(Processes.GROUP));
+            .allMatch(record -> record.persistenceId().contains(PeerProcesses.GROUP));
     if (isObserved) {
       oracles.ifPresent(checks -> checks.writeSyncing(peer));
     }

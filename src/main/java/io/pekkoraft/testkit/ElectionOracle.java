@@ -20,7 +20,7 @@ import java.util.TreeMap;
  */
 final class ElectionOracle {
   private final Oracles.Violations violations;
-  private final Disks disks;
+  private final DiskModels disks;
   private final ConfigurationOracle configurations;
   private final TreeMap<Term, PeerId> leaders = new TreeMap<>();
   private final Map<VoterInTerm, PeerId> votes = new HashMap<>();
@@ -34,7 +34,8 @@ final class ElectionOracle {
    */
   private record VoterInTerm(PersistentState disk, Term term) {}
 
-  ElectionOracle(Oracles.Violations violations, Disks disks, ConfigurationOracle configurations) {
+  ElectionOracle(
+      Oracles.Violations violations, DiskModels disks, ConfigurationOracle configurations) {
     this.violations = violations;
     this.disks = disks;
     this.configurations = configurations;

@@ -9,7 +9,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import java.io.ByteArrayInputStream;
@@ -361,7 +361,7 @@ public final class Evolution<State> {
   private <T> T withSerialization(Function<Serialization, T> work) {
     var local =
         ConfigFactory.parseString("pekko { actor.provider = local, loglevel = ERROR }")
-            .withFallback(Includes.withoutNode(config));
+            .withFallback(IncludedConfigs.withoutNode(config));
     var system = ActorSystem.create(Behaviors.empty(), "evolution", local);
     try {
       return work.apply(SerializationExtension.get(system));

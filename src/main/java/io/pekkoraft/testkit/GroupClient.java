@@ -29,7 +29,7 @@ public final class GroupClient {
     this.group =
         RaftGroup.of(
             system,
-            Processes.GROUP,
+            PeerProcesses.GROUP,
             PeerId.sorted(shared.peers()),
             RaftSettings.create(shared.settings().config()));
   }

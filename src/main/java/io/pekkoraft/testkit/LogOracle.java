@@ -12,8 +12,8 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotTransfer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
@@ -30,7 +30,7 @@ import java.util.TreeMap;
  */
 final class LogOracle {
   private final Oracles.Violations violations;
-  private final Disks disks;
+  private final DiskModels disks;
   private final ConfigurationOracle configurations;
   private final ElectionOracle elections;
   private final Map<LogIndex, Committed> committed = new HashMap<>();
@@ -54,7 +54,7 @@ final class LogOracle {
 
   LogOracle(
       Oracles.Violations violations,
-      Disks disks,
+      DiskModels disks,
       ConfigurationOracle configurations,
       ElectionOracle elections) {
     this.violations = violations;
@@ -251,7 +251,8 @@ final class LogOracle {
     if (entry.kind() == LogEntry.Kind.TIMER || entry.kind() == LogEntry.Kind.VERSION) {
       entriesForMachine.add(entry.withStamp(null));
     } else if (entry.kind() == LogEntry.Kind.CLOCK) {
-      entriesForMachine.add(entry.withStamp(new Stamp(entry.stamp().elapsedMillis() / 1000, 0)));
+      entriesForMachine.add(
+          entry.withStamp(new EntryTimestamp(entry.stamp().elapsedMillis() / 1000, 0)));
     }
   }
 

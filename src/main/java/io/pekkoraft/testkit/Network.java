@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.protocol.RaftMessage;
@@ -317,7 +317,7 @@ public final class Network {
       }
 
       @Override
-      public void send(PeerId to, Envelope envelope) {
+      public void send(PeerId to, PeerEnvelope envelope) {
         Network.this.send(node, to, envelope);
       }
     };
@@ -329,7 +329,7 @@ public final class Network {
     return endpoint != null && endpoint.node() == node ? endpoint.ref() : null;
   }
 
-  private void send(Node node, PeerId to, Envelope envelope) {
+  private void send(Node node, PeerId to, PeerEnvelope envelope) {
     var message = envelope.message();
     var from = node.peer();
     oracles.sent(from, to, message);
@@ -441,7 +441,7 @@ public final class Network {
               (PeerMessage) serialization.deserialize(serialized, serializer, manifest).get();
           trace.record(
               world.now(), to, eventHash(from, serialized), () -> "<--- " + from + " " + message);
-          endpoint.ref().tell(new Envelope(group, message));
+          endpoint.ref().tell(new PeerEnvelope(group, message));
         });
   }
 }

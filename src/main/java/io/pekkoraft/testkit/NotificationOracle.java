@@ -5,7 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
-import io.pekkoraft.internal.core.raft.rules.apply.Published;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -15,18 +15,18 @@ import java.util.TreeMap;
  */
 final class NotificationOracle {
   private final Oracles.Violations violations;
-  private final NavigableMap<LogIndex, Published> published = new TreeMap<>();
+  private final NavigableMap<LogIndex, SerializedNotification> published = new TreeMap<>();
 
   NotificationOracle(Oracles.Violations violations) {
     this.violations = violations;
   }
 
   /** Records the values of a command that a peer has applied. */
-  void published(Published values) {
+  void published(SerializedNotification values) {
     violations.require(
-        values.size() <= Published.MAX_BYTES,
+        values.size() <= SerializedNotification.MAX_BYTES,
         "the values of a command fit into %s bytes: those at index %s have %s",
-        Published.MAX_BYTES,
+        SerializedNotification.MAX_BYTES,
         values.index(),
         values.size());
     published.putIfAbsent(values.index(), values);
@@ -53,7 +53,8 @@ final class NotificationOracle {
   }
 
   /** Checks the notification that a subscriber gets after all those through {@code position}. */
-  void received(PeerId subscriber, LogIndex position, Published next, CommandCodec codec) {
+  void received(
+      PeerId subscriber, LogIndex position, SerializedNotification next, CommandCodec codec) {
     var expected = published.higherEntry(position);
     violations.require(
         expected != null && isSame(expected.getValue(), next, codec),
@@ -65,7 +66,8 @@ final class NotificationOracle {
   }
 
   /** Equal values may have different bytes, and values with equal bytes may lack {@code equals}. */
-  private static boolean isSame(Published one, Published other, CommandCodec codec) {
+  private static boolean isSame(
+      SerializedNotification one, SerializedNotification other, CommandCodec codec) {
     return one.equals(other)
         || one.decode(Object.class, codec).equals(other.decode(Object.class, codec));
   }

@@ -17,8 +17,8 @@ import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
-import io.pekkoraft.internal.core.raft.rules.apply.Published;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.core.raft.serialization.Deserializer;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
@@ -173,10 +173,10 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       return;
     }
     try {
-      oracles.notifications().published(Published.of(index, values, codec));
+      oracles.notifications().published(SerializedNotification.of(index, values, codec));
       values.forEach(value -> requireSerializable(command, value));
-    } catch (Published.UndeliverableException e) {
-      oracles.notifications().published(new Published(index, List.of()));
+    } catch (SerializedNotification.UndeliverableException e) {
+      oracles.notifications().published(new SerializedNotification(index, List.of()));
       oracles.effectNotSerializable(command, e.getMessage());
     }
   }

@@ -34,7 +34,7 @@ import java.util.function.LongSupplier;
 final class Oracles {
   private final Violations violations;
   private final Coverage coverage;
-  private final Disks disks;
+  private final DiskModels disks;
   private final ConfigurationOracle configurations;
   private final ElectionOracle elections;
   private final LogOracle logs;
@@ -80,7 +80,7 @@ final class Oracles {
       boolean compareAfterEachCommand) {
     this.violations = new Violations(onViolation);
     this.coverage = coverage;
-    this.disks = new Disks(founders);
+    this.disks = new DiskModels(founders);
     this.configurations = new ConfigurationOracle(violations, disks);
     this.elections = new ElectionOracle(violations, disks, configurations);
     this.logs = new LogOracle(violations, disks, configurations, elections);
@@ -90,7 +90,7 @@ final class Oracles {
     this.timers = new TimerOracle(violations);
   }
 
-  Disks disks() {
+  DiskModels disks() {
     return disks;
   }
 

@@ -6,7 +6,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
@@ -21,7 +21,7 @@ record OtherGroupMessages(RandomGenerator random, List<PeerId> senders) {
   private static final GroupId GROUP = GroupId.of(0xF0E1);
   private static final Incarnation INCARNATION = Incarnation.of(0xF0E1);
 
-  List<Envelope> messages() {
+  List<PeerEnvelope> messages() {
     if (senders.isEmpty()) {
       return List.of();
     }
@@ -38,7 +38,7 @@ record OtherGroupMessages(RandomGenerator random, List<PeerId> senders) {
                 from, term.next(), LogPosition.ORIGIN, entries, LogIndex.of(2), 1, 0),
             new PeerMessage.OtherGroup(from))
         .stream()
-        .map(message -> new Envelope(GROUP, message))
+        .map(message -> new PeerEnvelope(GROUP, message))
         .toList();
   }
 }

@@ -41,7 +41,7 @@ public final class PeerProcess {
 
   /** The name of that peer's group. */
   public String group() {
-    return Processes.GROUP;
+    return PeerProcesses.GROUP;
   }
 
   /** The actor system of this process. Use it only within {@link #run}. */

@@ -41,7 +41,7 @@ final class PeersOnNetwork {
   void updateReference(PeerId id) {
     var isReachable = shared.processes().reachable(id).isPresent();
     if (isReachable && !registered.containsKey(id)) {
-      registered.put(id, registry.networkOf(Processes.GROUP, id));
+      registered.put(id, registry.networkOf(PeerProcesses.GROUP, id));
       registered.get(id).register(StubActorRef.of(node, message -> send(id, message)));
     } else if (!isReachable && registered.containsKey(id)) {
       registered.remove(id).unregister();

@@ -16,8 +16,8 @@ import io.pekkoraft.internal.core.group.PeerFactory;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
 import io.pekkoraft.internal.core.raft.protocol.ManualTimePeers;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.protocol.ClientMessage;
@@ -246,7 +246,7 @@ public final class ProbedPeer implements AutoCloseable {
     public void unregister() {}
 
     @Override
-    public void send(PeerId to, Envelope envelope) {
+    public void send(PeerId to, PeerEnvelope envelope) {
       if (probes.containsKey(to)) {
         translation.toProbe(envelope.message()).ifPresent(probes.get(to)::tell);
       }

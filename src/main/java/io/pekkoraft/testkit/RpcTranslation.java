@@ -4,7 +4,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
@@ -27,8 +27,8 @@ record RpcTranslation(Serialization serialization, int machineVersion) {
   /** A leader takes a reply with this round as one to its latest round. */
   private static final long LATEST_ROUND = Long.MAX_VALUE;
 
-  Envelope toPeer(Rpc rpc) {
-    return new Envelope(GROUP_ID, messageOf(rpc));
+  PeerEnvelope toPeer(Rpc rpc) {
+    return new PeerEnvelope(GROUP_ID, messageOf(rpc));
   }
 
   private PeerMessage messageOf(Rpc rpc) {

@@ -61,7 +61,7 @@ public final class SimulatedClient {
       Coverage coverage,
       Oracles oracles,
       Network network,
-      Processes processes,
+      PeerProcesses processes,
       List<PeerId> peers,
       PeerSettings settings,
       MonotonicReads monotonicReads,
@@ -82,7 +82,7 @@ public final class SimulatedClient {
                 node,
                 RaftClientActor.create(
                     new ClientSetup(
-                        Processes.GROUP,
+                        PeerProcesses.GROUP,
                         shared::peers,
                         shared.settings(),
                         transport(),

@@ -9,7 +9,7 @@ import io.pekkoraft.internal.core.group.client.PeerTransport;
 import io.pekkoraft.internal.core.group.client.SubscriberActor;
 import io.pekkoraft.internal.core.group.client.SubscriptionStart;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
-import io.pekkoraft.internal.core.raft.rules.apply.Published;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
@@ -66,7 +66,7 @@ public final class SimulatedSubscriber<T> {
     var settings = shared.settings();
     var setup =
         new ClientSetup(
-            Processes.GROUP,
+            PeerProcesses.GROUP,
             peers,
             settings,
             new Transport(),
@@ -187,7 +187,7 @@ public final class SimulatedSubscriber<T> {
     }
 
     @Override
-    public void received(List<Published> page) {
+    public void received(List<SerializedNotification> page) {
       for (var published : page) {
         oracle.received(node.peer(), position.orElseThrow(), published, codec);
         position = Optional.of(published.index());

@@ -20,9 +20,9 @@ import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.core.raft.rules.log.EntryList;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
@@ -249,8 +249,8 @@ public final class StateMachineTestKit<State> {
     return timers;
   }
 
-  private Stamp now() {
-    return new Stamp(elapsed.toMillis(), wallClockAtStart.plus(elapsed).toEpochMilli());
+  private EntryTimestamp now() {
+    return new EntryTimestamp(elapsed.toMillis(), wallClockAtStart.plus(elapsed).toEpochMilli());
   }
 
   private TimerTable timerTable() {

@@ -15,7 +15,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.SessionId;
 import java.time.Duration;
@@ -319,7 +319,7 @@ class ManualTimeTest {
   void fractionOfAMillisecond() {
     var silent = kit.<ActorRef<String>>createTestProbe().ref();
     var reply =
-        Ask.<ActorRef<String>, String>ask(
+        LocalAsk.<ActorRef<String>, String>ask(
             kit.system(), silent, replyTo -> replyTo, Duration.ofNanos(1_500_000));
     time.timePasses(Duration.ofMillis(2));
     assertThatThrownBy(() -> reply.get(15, SECONDS)).hasCauseInstanceOf(TimeoutException.class);
@@ -331,7 +331,8 @@ class ManualTimeTest {
     var hasRun = timerThatIsDue();
     var silent = kit.<ActorRef<String>>createTestProbe().ref();
 
-    var reply = Ask.<ActorRef<String>, String>ask(kit.system(), silent, it -> it, Duration.ZERO);
+    var reply =
+        LocalAsk.<ActorRef<String>, String>ask(kit.system(), silent, it -> it, Duration.ZERO);
 
     assertThat(hasRun).isNotDone();
     assertThatThrownBy(() -> whileTimePasses(SECOND, reply))

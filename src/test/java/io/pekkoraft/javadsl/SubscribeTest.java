@@ -20,7 +20,7 @@ import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.Slow;
 import io.pekkoraft.TestSettings;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.raft.RaftMetrics;
 import java.util.List;
 import java.util.Optional;
@@ -191,7 +191,7 @@ public class SubscribeTest {
   void idleSubscribers() throws Exception {
     var group = spawn("idle", "");
     var idle = group.subscribe(Posted.class).to(Sink.never());
-    await(Stages.all(IntStream.range(0, 1000).mapToObj(i -> idle.run(system)).toList()));
+    await(CompletionStages.all(IntStream.range(0, 1000).mapToObj(i -> idle.run(system)).toList()));
 
     await(group.propose(Post.of("a")));
     await(group.subscribe(Posted.class, LogIndex.ZERO).runWith(Sink.head(), system));

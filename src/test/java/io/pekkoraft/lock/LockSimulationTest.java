@@ -20,79 +20,79 @@ class LockSimulationTest {
   @Test
   @DisplayName("waiters get the lock in their order, by a notification and with rising tokens")
   void fairQueue() {
-    LockStories.fairQueue(1);
+    LockScenarios.fairQueue(1);
   }
 
   @Test
   @DisplayName("a holder that is cut off has time to stop before the next grant, despite drift")
   void cutOffHolder() {
-    LockStories.cutOffHolder(1);
+    LockScenarios.cutOffHolder(1);
   }
 
   @Test
   @DisplayName("a paused holder does not believe in its lock once that is granted again")
   void pausedHolder() {
-    LockStories.pausedHolder(1);
+    LockScenarios.pausedHolder(1);
   }
 
   @Test
   @DisplayName("an election ends no lock and no place in a queue, even with the shortest TTL")
   void elections() {
-    LongStream.rangeClosed(1, Seeds.count(3)).forEach(LockStories::elections);
+    LongStream.rangeClosed(1, Seeds.count(3)).forEach(LockScenarios::elections);
   }
 
   @Test
   @DisplayName("a dead holder and a dead waiter are both removed within one time to live")
   void deadClients() {
-    LockStories.deadClients(1);
+    LockScenarios.deadClients(1);
   }
 
   @Test
   @DisplayName("a waiter learns of a grant that it has missed, but not of one that has expired")
   void missedGrant() {
-    LockStories.missedGrant(1);
+    LockScenarios.missedGrant(1);
   }
 
   @Test
   @DisplayName("a grant from the queue lasts only as long as the waiter's last renewal")
   void unrenewedGrant() {
-    LockStories.unrenewedGrant(1);
+    LockScenarios.unrenewedGrant(1);
   }
 
   @Test
   @DisplayName("a caller that times out, cancels or closes leaves no claim in the queue")
   void withdrawals() {
-    LockStories.withdrawals(1);
+    LockScenarios.withdrawals(1);
   }
 
   @Test
   @DisplayName("withLock releases the lock when its job succeeds, fails, throws or returns null")
   void finishedJobs() {
-    LockStories.finishedJobs(1);
+    LockScenarios.finishedJobs(1);
   }
 
   @Test
   @DisplayName("a caller of withLock that gives up leaves the queue, but not a running job's lock")
   void impatientCallers() {
-    LockStories.impatientCallers(1);
+    LockScenarios.impatientCallers(1);
   }
 
   @Test
   @DisplayName("if a job's own future times out or is cancelled, its lock is lost and expires")
   void abandonedJobs() {
-    LockStories.abandonedJobs(1);
+    LockScenarios.abandonedJobs(1);
   }
 
   @Test
   @DisplayName("a closing client hands a lock over only when its job has stopped")
   void closingHolders() {
-    LockStories.closingHolders(1);
+    LockScenarios.closingHolders(1);
   }
 
   @Test
   @DisplayName("behind 100 000 requests, holders keep their locks, and hear of a loss in time")
   void flood() {
-    LockStories.flood(1, 100_000);
+    LockScenarios.flood(1, 100_000);
   }
 
   @Test

@@ -94,8 +94,8 @@ final class SimulatedLocks {
     this.cluster = cluster;
   }
 
-  /** Runs a story, which begins with {@link #start}. */
-  static Simulation.Run run(UnaryOperator<Simulation> setup, Consumer<SimulatedLocks> story) {
+  /** Runs a scenario, which begins with {@link #start}. */
+  static Simulation.Run run(UnaryOperator<Simulation> setup, Consumer<SimulatedLocks> scenario) {
     var current = new AtomicReference<SimulatedLocks>();
     return setup
         .apply(Simulation.of(() -> new ObservedMachine(current)))
@@ -103,7 +103,7 @@ final class SimulatedLocks {
             cluster -> {
               var locks = new SimulatedLocks(cluster);
               current.set(locks);
-              story.accept(locks);
+              scenario.accept(locks);
               locks.end();
             });
   }

@@ -13,7 +13,7 @@ import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.ops.erasure.ClusterErasure;
-import io.pekkoraft.internal.ops.repair.Cleanup;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.model.Entity.Type;
@@ -157,7 +157,8 @@ sealed interface Step {
       for (var type : Type.values()) {
         var history = run.model().histories(type).get(index);
         var prefix = history.entity().persistenceId().replaceFirst("..$", "");
-        var cleanup = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, prefix).with(RepairOption.IN_USE);
+        var cleanup =
+            CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, prefix).with(RepairOption.IN_USE);
         var begin = Interval.now();
         run.nodes()
             .ask(

@@ -25,33 +25,33 @@ final class ArchiveMutants {
         mutant(
             "the archive trusts all times",
             PREFIX,
-            Story.ARCHIVE,
+            Scenario.ARCHIVE,
             in("TrustedTimes", "if (!write.time().isTrusted() ||", "if ("),
             in("TrustedTimes", "if (!began.isTrusted())", "if (false)")),
         mutant(
             "a machine set takes the first folder that seems unused",
             PREFIX,
-            Story.MACHINE_SETS,
+            Scenario.MACHINE_SETS,
             in("MachineSetUploader", "!countedIn.equals(Optional.of(generation))", "true")),
         mutant(
             "a machine set that has failed leaves a gap",
             PREFIX,
-            Story.MACHINE_SETS,
+            Scenario.MACHINE_SETS,
             in("MachineSetUploader", "unconfirmedManifest = Optional.of(manifest);", "")),
         mutant(
             "a machine set under a missing mount counts as stored",
             PREFIX,
-            Story.MACHINE_SETS,
+            Scenario.MACHINE_SETS,
             in("MachineSetUploader", "!archive.has(generation)", "false")),
         mutant(
             "the archive ignores the uncertain time of a write",
             PREFIX,
-            Story.ARCHIVE_TIMES,
+            Scenario.ARCHIVE_TIMES,
             in("TrustedTimes", "if (!write.time().isTrusted() ||", "if (")),
         mutant(
             "a restore to a time takes the rest of its segment",
             PREFIX,
-            Story.ARCHIVE,
+            Scenario.ARCHIVE,
             in(
                 "RestorePlanner",
                 "|| write.time().millis() > millis + TrustedTimes.SKEW_MILLIS",
@@ -60,12 +60,12 @@ final class ArchiveMutants {
         mutant(
             "a restore to a time stops before its segment",
             PREFIX,
-            Story.ARCHIVE,
+            Scenario.ARCHIVE,
             in("RestorePlanner", "else if (write.time().millis() <= millis)", "else if (false)")),
         mutant(
             "a restore lacks an event at its own timestamp",
             PREFIX,
-            Story.ARCHIVE_TIMES,
+            Scenario.ARCHIVE_TIMES,
             in(
                 "RestorePlanner",
                 "write.time().millis() <= millis",
@@ -73,17 +73,17 @@ final class ArchiveMutants {
         mutant(
             "the time in which no node ran is trusted",
             PREFIX,
-            Story.ARCHIVE_TIMES,
+            Scenario.ARCHIVE_TIMES,
             in("TrustedTimes", "return wasObserved ||", "return true ||")),
         mutant(
             "a revoked time range stays trusted",
             PREFIX,
-            Story.ARCHIVE_TIMES,
+            Scenario.ARCHIVE_TIMES,
             in("UploadPlanner", "clock.revokedRange()", "Optional.empty()")),
         mutant(
             "a write that commits slowly counts as a step back",
             RECOVERS,
-            Story.ARCHIVE,
+            Scenario.ARCHIVE,
             in(
                 "TrustedTimes",
                 "isBeforeEndOfOpenRange(millis + MAX_COMMIT_MILLIS)",
@@ -91,7 +91,7 @@ final class ArchiveMutants {
         mutant(
             "expiry goes by the wall clock",
             STAYS,
-            Story.ARCHIVE,
+            Scenario.ARCHIVE,
             in(
                 "UploadPlanner",
                 "times, elapsed.take())",
@@ -99,12 +99,12 @@ final class ArchiveMutants {
         mutant(
             "expiry trusts a leap of the monotonic clock",
             STAYS,
-            Story.ARCHIVE_TIMES,
+            Scenario.ARCHIVE_TIMES,
             in("ElapsedTime", "Math.min(now - tickedNanos, maxTickNanos)", "now - tickedNanos")),
         mutant(
             "an empty location is taken for a new archive",
             STAYS,
-            Story.ARCHIVE,
+            Scenario.ARCHIVE,
             in(
                 "OwnershipCheck",
                 "checkNothingLost(found, lastSeen).or(() -> foreignHistory)",
@@ -112,42 +112,42 @@ final class ArchiveMutants {
         mutant(
             "a deposed archiver offers its segment",
             STAYS,
-            Story.ARCHIVE_LOCATION,
+            Scenario.ARCHIVE_LOCATION,
             in("Archiver", "!archive.isNewest(own.generation)", "false")),
         mutant(
             "a failed upload is repeated with other content",
             STAYS,
-            Story.ARCHIVE,
+            Scenario.ARCHIVE,
             in("Archiver", "own.unconfirmed = Optional.of(upload);", "")),
         mutant(
             "a segment is not read back",
             STAYS,
-            Story.ARCHIVE_LOCATION,
+            Scenario.ARCHIVE_LOCATION,
             in("Archiver", "() -> readBack(upload.catalog(), own.catalog)", "() -> {}")),
         mutant(
             "a base backup is not read back",
             STAYS,
-            Story.ARCHIVE_REQUESTS,
+            Scenario.ARCHIVE_REQUESTS,
             in("BaseUpload", "return size < 0 ? addToCatalog()", "return true ? addToCatalog()")),
         mutant(
             "a repeated upload counts as caught up",
             CAUGHT_UP,
-            Story.ARCHIVE_REQUESTS,
+            Scenario.ARCHIVE_REQUESTS,
             in("Archiver", "!isRetry && !upload.isPartial()", "!upload.isPartial()")),
         mutant(
             "a round that is under way counts as caught up",
             CAUGHT_UP,
-            Story.ARCHIVE_REQUESTS,
+            Scenario.ARCHIVE_REQUESTS,
             in("Archiver", "awaitingNextRound.add(result);", "awaitingThisRound.add(result);")),
         mutant(
             "a change of the catalog counts as recorded with any segment",
             CAUGHT_UP,
-            Story.ARCHIVE_REQUESTS,
+            Scenario.ARCHIVE_REQUESTS,
             in("Archiver", "for (; plannedChanges > 0;", "for (; !changes.isEmpty();")),
         mutant(
             "a node trims its backlog without a confirmed segment",
             STAYS,
-            Story.ARCHIVE_FAILOVER,
+            Scenario.ARCHIVE_FAILOVER,
             in(
                 "Archiver",
                 "followArchiver(all);",
@@ -156,17 +156,17 @@ final class ArchiveMutants {
         mutant(
             "a survey takes the replica that has applied least",
             PREFIX,
-            Story.ARCHIVE_REQUESTS,
+            Scenario.ARCHIVE_REQUESTS,
             in("RunningCluster", "Collections.max(positions,", "Collections.min(positions,")),
         mutant(
             "expiry does not wait for the retention",
             STAYS,
-            Story.ARCHIVE_EXPIRY,
+            Scenario.ARCHIVE_EXPIRY,
             in("Expiry", ">= settings.retention().toMillis()", ">= 0")),
         mutant(
             "a listing proves that a segment is missing",
             STAYS,
-            Story.ARCHIVE,
+            Scenario.ARCHIVE,
             in(
                 "Archive",
                 "return store.size(object).isPresent();",
@@ -175,37 +175,37 @@ final class ArchiveMutants {
         mutant(
             "a copy under other paths needs no override",
             HISTORY,
-            Story.ARCHIVE_LOCATION,
+            Scenario.ARCHIVE_LOCATION,
             in("OwnershipCheck", "moved == 0 || moved < stayed", "true")),
         mutant(
             "a copy does not wait for the original",
             HISTORY,
-            Story.ARCHIVE_LOCATION,
+            Scenario.ARCHIVE_LOCATION,
             in("OwnershipCheck", "if (newest.isEmpty() ||", "if (true ||")),
         mutant(
             "the drill does not read the restored records",
             DRILL,
-            Story.DRILL,
+            Scenario.DRILL,
             in("ScratchRestore", "Exporter.readAll(handle, share -> advance(0));", "")),
         mutant(
             "an interrupted drill stores its result",
             DRILL,
-            Story.DRILL,
+            Scenario.DRILL,
             in("ScratchRestore", "advance(0);\n    store(report", "store(report")),
         mutant(
             "a failed drill requests no base backup",
             DRILL,
-            Story.DRILL,
+            Scenario.DRILL,
             in("DrillReportTask", "recorded.withBaseRequestedIn(own.number())", "recorded")),
         mutant(
             "the archiver reads only the newest report of a drill",
             DRILL,
-            Story.DRILL,
+            Scenario.DRILL,
             in("DrillReportTask", "number > 0;", "number > 0 && number == last;")),
         mutant(
             "a base that has failed its drill replaces the older ones",
             DRILL,
-            Story.DRILL,
+            Scenario.DRILL,
             in("Expiry", "it.drill() != BaseBackup.DrillResult.FAILED", "true")));
   }
 }

@@ -20,10 +20,11 @@ class ClientScenariosTest {
 
   @ParameterizedTest
   @EnumSource(names = {"PIPELINED_COMMANDS", "READS_WITHOUT_LEADER"})
-  @DisplayName("the stories of ordered commands and of reads without a leader pass with every seed")
-  void passes(Story story) {
+  @DisplayName(
+      "the scenarios of ordered commands and of reads without a leader pass with every seed")
+  void passes(Scenario scenario) {
     for (var seed = 1; seed <= SEEDS; seed++) {
-      assertThat(story.apply(seed)).as("%s, seed %s", story, seed).isNull();
+      assertThat(scenario.apply(seed)).as("%s, seed %s", scenario, seed).isNull();
     }
   }
 }

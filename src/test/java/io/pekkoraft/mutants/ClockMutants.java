@@ -21,57 +21,57 @@ final class ClockMutants {
         mutant(
             "one clock is a majority",
             TRUSTED,
-            Story.CLOCK,
+            Scenario.CLOCK,
             edit(CLOCK, "2 * votes >", "9 * votes >")),
         mutant(
             "samples outlast a suspension",
             TRUSTED,
-            Story.CLOCK,
+            Scenario.CLOCK,
             edit(CLOCK, "samples.clear();", "")),
         mutant(
             "a jump needs no settling time",
             TRUSTED,
-            Story.CLOCK,
+            Scenario.CLOCK,
             edit(BASELINE, "time >= it.trustedSince()", "true")),
         mutant(
             "a restarted node adopts the cluster time instead of the others' baseline",
             TRUSTED,
-            Story.CLOCK,
+            Scenario.CLOCK,
             edit(BASELINE, "current = oldestFirst.stream().findFirst();", "")),
         mutant(
             "a young baseline convinces a node that has watched longer",
             TRUSTED,
-            Story.CLOCK,
+            Scenario.CLOCK,
             edit(BASELINE, "Math.min(own.age(now), SETTLING_MICROS)", "0")),
         mutant(
             "a return to the previous baseline revokes nothing",
             TRUSTED,
-            Story.CLOCK,
+            Scenario.CLOCK,
             edit(BASELINE, "revoke(old);", "")),
         mutant(
             "offsets follow a jump",
             OFFSETS,
-            Story.TIME,
+            Scenario.TIME,
             edit("internal/store/writer/Watermark.java", "time.baselineMicros()", "time.micros()")),
         mutant(
             "a writer does not wait for the clocks of other nodes",
             OFFSETS,
-            Story.TIME,
+            Scenario.TIME,
             edit("internal/store/writer/WriterActor.java", "clock.time().isInitialized()", "true")),
         mutant(
             "offsets that are ahead stand still",
             "own: an effect follows its cause",
-            Story.TIME,
+            Scenario.TIME,
             edit("internal/store/writer/HybridClock.java", "ahead < 0", "true")),
         mutant(
             "a search takes offsets for times",
             SEARCH,
-            Story.TIME,
+            Scenario.TIME,
             edit(MARKS, "request.micros() + bias - 1", "request.micros() - 1")),
         mutant(
             "a search believes a time in the future",
             SEARCH,
-            Story.TIME,
+            Scenario.TIME,
             edit(MARKS, "micros > request.presentMicros() + FUTURE_MICROS", "false")));
   }
 }

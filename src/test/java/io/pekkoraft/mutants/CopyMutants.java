@@ -21,17 +21,17 @@ final class CopyMutants {
         mutant(
             "a copied file is used without its checksum",
             EXACT,
-            Story.COPIES,
+            Scenario.COPIES,
             edit(UNFINISHED, "checksum.value() != file.checksum()", "false")),
         mutant(
             "a copied file is not synced",
             EXACT,
-            Story.COPIES,
+            Scenario.COPIES,
             edit(UNFINISHED, "files.sync(unfinished);", "")),
         mutant(
             "a copy resumes by the names of its files",
             EXACT,
-            Story.COPIES,
+            Scenario.COPIES,
             edit(
                 UNFINISHED,
                 "file.name() + \".\" + file.size() + \".\" + Integer.toHexString(file.checksum())",
@@ -39,7 +39,7 @@ final class CopyMutants {
         mutant(
             "a copy keeps a checkpoint whose batches continue another history",
             EXACT,
-            Story.COPIES,
+            Scenario.COPIES,
             edit(
                 "internal/store/transfer/CheckpointService.java",
                 "after.after(page.batches()).digest() != page.digest()",
@@ -47,12 +47,12 @@ final class CopyMutants {
         mutant(
             "a source keeps a table that a copy has found damaged",
             EXACT,
-            Story.COPIES,
+            Scenario.COPIES,
             edit(HOLDER, "replicaOf(handle).files().verify(file);", "")),
         mutant(
             "a snapshot is installed before the copied batches are durable",
             "thesis §5.2",
-            Story.CRASH_AFTER_COPY,
+            Scenario.CRASH_AFTER_COPY,
             edit(
                 "internal/core/raft/persistence/SnapshotWriter.java",
                 "diskState.get().flush();",
@@ -60,22 +60,22 @@ final class CopyMutants {
         mutant(
             "a copy begins again with each new leader",
             RESUME,
-            Story.LONG_COPY,
+            Scenario.LONG_COPY,
             edit(COPY, "var former = earlier.get().peer();", "var former = leader;")),
         mutant(
             "a copy waits forever for a lost source",
             RESUME,
-            Story.COPIES,
+            Scenario.COPIES,
             edit(COPY, "failure.isPresent() && !former.equals(leader)", "false")),
         mutant(
             "a source hides that it has not retained its batches",
             RESUME,
-            Story.COPIES,
+            Scenario.COPIES,
             edit(HOLDER, "lastBatch > request.after().batch()", "false")),
         mutant(
             "a leader goes on offering the snapshot with which a copy began",
             BOUNDED,
-            Story.MOVING_OFFER,
+            Scenario.MOVING_OFFER,
             edit(
                 "internal/core/raft/leader/LeaderSnapshots.java",
                 "copying.forEach(this::offerNewest);",
@@ -83,7 +83,7 @@ final class CopyMutants {
         mutant(
             "a checkpoint outlives its lease",
             BOUNDED,
-            Story.COPIES,
+            Scenario.COPIES,
             edit(
                 "internal/store/transfer/CheckpointLeases.java",
                 "clock.nanoTime() - leases.get(handle).expiryNanos() > 0",

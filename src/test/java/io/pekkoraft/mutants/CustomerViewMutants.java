@@ -27,13 +27,13 @@ final class CustomerViewMutants {
         mutant(
             "customers: the order of a source is not verified",
             EXACT,
-            Story.BACKLOG_OF_TWO_TYPES,
+            Scenario.BACKLOG_OF_TWO_TYPES,
             edit(ORDER, "requireNoQueryBehind(offset); var last", "var last"),
             edit(ORDER, "verifyEarlierOffset(offset); }", "}")),
         mutant(
             "customers: readers get a view whose instance is rejected",
             EXACT,
-            Story.PARTLY_REJECTED_VIEW,
+            Scenario.PARTLY_REJECTED_VIEW,
             edit(
                 "internal/projection/rules/RejectionRules.java",
                 "if (!rejections.isEmpty())",
@@ -41,28 +41,25 @@ final class CustomerViewMutants {
         mutant(
             "customers: an erased entity is a gap for a new view",
             HONEST,
-            Story.VIEWS_AFTER_ERASURE,
-            edit("internal/store/schema/Deletion.java", "request.isRemoval()", "false")),
+            Scenario.VIEWS_AFTER_ERASURE,
+            edit("internal/store/schema/DeletionRules.java", "request.isRemoval()", "false")),
         mutant(
             "customers: an erasure succeeds although a view has skipped the last event",
             ERASED,
-            Story.SKIPPED_LAST_EVENT,
-            edit(
-                "internal/ops/erasure/RemainingRows.java",
-                "generation.skips().count() == 0",
-                "true")),
+            Scenario.SKIPPED_LAST_EVENT,
+            edit("internal/ops/erasure/RemainingRows.java", "build.skips().count() == 0", "true")),
         mutant(
             "customers: a table does not lack the events of a release without it",
             ERASED,
-            Story.ERASURE_DURING_ROLLOUT,
+            Scenario.ERASURE_DURING_ROLLOUT,
             edit(
-                "internal/projection/rules/Commits.java",
+                "internal/projection/rules/CommitRules.java",
                 "transaction.tables().isEmpty()",
                 "true")),
         mutant(
             "customers: a wait passes a skipped earlier event",
             OWN_WRITE,
-            Story.WAITS_BEHIND_LOST_EVENTS,
+            Scenario.WAITS_BEHIND_LOST_EVENTS,
             edit(
                 "internal/projection/state/WaitGoal.java",
                 ".orElse(0L) <= upTo()",
@@ -70,12 +67,12 @@ final class CustomerViewMutants {
         mutant(
             "customers: a wait passes earlier events in an accepted gap",
             OWN_WRITE,
-            Story.WAITS_BEHIND_LOST_EVENTS,
+            Scenario.WAITS_BEHIND_LOST_EVENTS,
             edit(WAIT_RULES, "state.gap().acceptedTo() > 0", "false")),
         mutant(
             "customers: a wait ends while the view is behind",
             OWN_WRITE,
-            Story.CUSTOMER_VIEWS,
+            Scenario.CUSTOMER_VIEWS,
             edit(WAIT_RULES, "goal.openParts(positions)", "List.<Position>of()")));
   }
 }

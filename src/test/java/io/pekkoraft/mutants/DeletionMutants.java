@@ -18,17 +18,17 @@ final class DeletionMutants {
         mutant(
             "a deletion asks no projection",
             WAIT,
-            Story.HELD_EVENTS,
-            edit("internal/store/schema/Deletion.java", "kept = Optional.of(event);", "")),
+            Scenario.HELD_EVENTS,
+            edit("internal/store/schema/DeletionRules.java", "kept = Optional.of(event);", "")),
         mutant(
             "projections that were read before a deletion release it",
             WAIT,
-            Story.HELD_EVENTS,
-            edit("internal/store/Holds.java", "deletion > knownTo ||", "")),
+            Scenario.HELD_EVENTS,
+            edit("internal/store/DeletionHolds.java", "deletion > knownTo ||", "")),
         mutant(
             "a rebuild holds nothing back before its instances start",
             WAIT,
-            Story.HELD_EVENTS,
+            Scenario.HELD_EVENTS,
             edit(
                 "internal/projection/state/ProjectionHolds.java",
                 "RebuildRules.unreadParts(projection)",
@@ -36,30 +36,30 @@ final class DeletionMutants {
         mutant(
             "a rebuild forgets the tags whose instances have not started again",
             WAIT,
-            Story.HELD_EVENTS,
+            Scenario.HELD_EVENTS,
             edit(
-                "internal/projection/state/Positions.java",
+                "internal/projection/state/SourcePositions.java",
                 "!state.formerSources().isEmpty()",
                 "false")),
         mutant(
             "a sweep leaves no trace for a projection that is behind",
             WAIT,
-            Story.HELD_EVENTS,
-            edit("internal/store/schema/Deletion.java", "change.addAll(raisedMarks);", "")),
+            Scenario.HELD_EVENTS,
+            edit("internal/store/schema/DeletionRules.java", "change.addAll(raisedMarks);", "")),
         mutant(
             "a query shows the events that are held back",
             HIDDEN,
-            Story.HELD_EVENTS,
+            Scenario.HELD_EVENTS,
             edit("internal/store/schema/FeedScan.java", "|| mayHave(Keys.HOLD_MARKS)", "")),
         mutant(
             "a new leader forgets the events that are held back",
             DEADLINE,
-            Story.SWEEPER,
+            Scenario.SWEEPER,
             edit("internal/store/writer/WriterSession.java", "handover.holdsEvents()", "false")),
         mutant(
             "the erasure of held events counts from their sweep",
             DEADLINE,
-            Story.SWEEPER,
-            edit("internal/store/schema/Deletion.java", "micros / 1000", "0")));
+            Scenario.SWEEPER,
+            edit("internal/store/schema/DeletionRules.java", "micros / 1000", "0")));
   }
 }

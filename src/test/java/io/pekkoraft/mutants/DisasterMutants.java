@@ -24,7 +24,7 @@ final class DisasterMutants {
         mutant(
             "an open node ignores a forced promotion",
             ONE,
-            Story.FORCED_FAILOVER,
+            Scenario.FORCED_FAILOVER,
             in(
                 "archive/DurableWriteGate",
                 "state() != State.OPEN || hasUsedArchive.getAsBoolean()",
@@ -32,12 +32,12 @@ final class DisasterMutants {
         mutant(
             "a promotion trusts the final segment of a cluster that was opened again",
             REPORT,
-            Story.REOPENED_CLUSTER,
+            Scenario.REOPENED_CLUSTER,
             in("archive/ArchivedStops", ".filter(it -> !hasResumed(newest))", "")),
         mutant(
             "a forced promotion reports a time that is too late",
             REPORT,
-            Story.FORCED_FAILOVER,
+            Scenario.FORCED_FAILOVER,
             in(
                 "archive/ArchiveCut",
                 "Instant.ofEpochMilli(end.millis())",
@@ -45,17 +45,17 @@ final class DisasterMutants {
         mutant(
             "a machine group is reported as of the end of its copy",
             REPORT,
-            Story.BUSY_MACHINE_GROUP,
+            Scenario.BUSY_MACHINE_GROUP,
             in("backup/MachineCopies", "Optional.of(began)", "Optional.of(ended)")),
         mutant(
             "a planned promotion ignores the erasures of the former cluster",
             ERASURE,
-            Story.FAILOVER_AFTER_ERASURE,
+            Scenario.FAILOVER_AFTER_ERASURE,
             in("standby/Promotion", "losses.isEmpty() ? lastErasure()", "false ? lastErasure()")),
         mutant(
             "a restored machine group continues at the index of its snapshot",
             RISING,
-            Story.RESTORE_INTO_OTHER_GROUPS,
+            Scenario.RESTORE_INTO_OTHER_GROUPS,
             in(
                 "backup/RestoredSnapshot",
                 "NewStart.afterBackup(highestSaved, saved.toEpochMilli(), now.toEpochMilli())",
@@ -63,7 +63,7 @@ final class DisasterMutants {
         mutant(
             "a restored cluster takes its offsets only from its own clock",
             RISING,
-            Story.SUCCESSOR_WITH_SLOW_CLOCKS,
+            Scenario.SUCCESSOR_WITH_SLOW_CLOCKS,
             in(
                 "backup/StagedGroups",
                 "store.write(WriterHandover.raiseCeiling(Math.max(atLeast, own)));",
@@ -71,7 +71,7 @@ final class DisasterMutants {
         mutant(
             "ctl open --force leaves the promotion in the archive",
             SERVICE,
-            Story.SECOND_FAILOVER,
+            Scenario.SECOND_FAILOVER,
             in("archive/OrderlyStop", "stops.abandonPromotions();", "")));
   }
 }

@@ -17,7 +17,7 @@ final class DowningMutants {
         mutant(
             "downing: a node only logs that it downs itself",
             ONE_SIDE,
-            Story.FAILOVER,
+            Scenario.FAILOVER,
             edit(
                 "internal/cluster/downing/ClusterEnvironment.java",
                 "cluster.down(cluster.self());",
@@ -25,7 +25,7 @@ final class DowningMutants {
         mutant(
             "downing: a member stays without a lease",
             ONE_SIDE,
-            Story.FAILED_MEMBER,
+            Scenario.FAILED_MEMBER,
             edit(
                 "internal/cluster/downing/rules/DowningNode.java",
                 "lease.remainingNanos(now) == 0",
@@ -33,7 +33,7 @@ final class DowningMutants {
         mutant(
             "downing: a member is downed as soon as it is evicted",
             ONE_SIDE,
-            Story.FAILED_MEMBER,
+            Scenario.FAILED_MEMBER,
             edit(
                 "internal/cluster/downing/rules/DowningNode.java",
                 "evicted.get(member.node()) == Reason.PROCESS_ENDED",
@@ -41,7 +41,7 @@ final class DowningMutants {
         mutant(
             "downing: one voter grants a member's lease",
             ONE_SIDE,
-            Story.FAILED_MEMBER,
+            Scenario.FAILED_MEMBER,
             edit(
                 "internal/cluster/downing/rules/LeaseQuorum.java",
                 "(values.length - 1) / 2",
@@ -49,7 +49,7 @@ final class DowningMutants {
         mutant(
             "downing: a voter ignores the drift of a member's clock",
             ONE_SIDE,
-            Story.FAILED_MEMBER,
+            Scenario.FAILED_MEMBER,
             edit(
                 "internal/cluster/placement/cluster/DowningSettings.java",
                 "* (1 + maxClockDrift) / (1 - maxClockDrift)",
@@ -57,7 +57,7 @@ final class DowningMutants {
         mutant(
             "downing: an exiting member is removed before its lease ends",
             ONE_SIDE,
-            Story.FAILED_MEMBER,
+            Scenario.FAILED_MEMBER,
             edit(
                 "internal/cluster/downing/rules/DowningNode.java",
                 "next.put(member.node(), true);",
@@ -65,31 +65,31 @@ final class DowningMutants {
         mutant(
             "downing: a voter does not wait for a member without a first lease",
             ONE_SIDE,
-            Story.NO_FIRST_LEASE,
+            Scenario.NO_FIRST_LEASE,
             edit(
-                "internal/cluster/downing/rules/Grantor.java",
+                "internal/cluster/downing/rules/LeaseGrantor.java",
                 "settings.maxLeaseNanos() + settings.lease().toNanos()",
                 "0")),
         mutant(
             "downing: a restarted voter forgets the leases of members",
             ONE_SIDE,
-            Story.LEASE_RULES,
+            Scenario.LEASE_RULES,
             edit(
-                "internal/cluster/downing/rules/Grantor.java",
+                "internal/cluster/downing/rules/LeaseGrantor.java",
                 "&& now >= unknownGrantsExpireAt",
                 "")),
         mutant(
             "downing: a voter renews the lease of an evicted member",
             ONE_SIDE,
-            Story.LEASE_RULES,
+            Scenario.LEASE_RULES,
             edit(
-                "internal/cluster/downing/rules/Grantor.java",
+                "internal/cluster/downing/rules/LeaseGrantor.java",
                 "if (!evicted.contains(uid))",
                 "if (true)")),
         mutant(
             "downing: a member's lease ignores a move of a voter",
             ONE_SIDE,
-            Story.LEASE_RULES,
+            Scenario.LEASE_RULES,
             edit(
                 "internal/cluster/downing/rules/LeaseQuorum.java",
                 "votersOf(moved)",
@@ -97,7 +97,7 @@ final class DowningMutants {
         mutant(
             "downing: a member's lease counts from the grant's arrival",
             ONE_SIDE,
-            Story.LEASE_RULES,
+            Scenario.LEASE_RULES,
             edit(
                 "internal/cluster/downing/rules/MemberLease.java",
                 "last.sentAt() + last.leaseNanos()",
@@ -105,12 +105,12 @@ final class DowningMutants {
         mutant(
             "downing: a member downs itself after a pause of all",
             NO_HARM,
-            Story.HARMLESS_FAULTS,
+            Scenario.HARMLESS_FAULTS,
             edit("internal/cluster/downing/rules/DowningNode.java", "lease.onResumed(now);", "")),
         mutant(
                 "downing: a slow member gets no longer lease",
                 NO_HARM,
-                Story.HARMLESS_FAULTS,
+                Scenario.HARMLESS_FAULTS,
                 edit(
                     "internal/cluster/downing/rules/MemberLease.java",
                     "GAPS_PER_LEASE = 4",

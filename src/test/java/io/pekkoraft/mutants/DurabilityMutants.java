@@ -19,7 +19,7 @@ final class DurabilityMutants {
         mutant(
             "a reply to a heartbeat acknowledges entries that are not on disk",
             "thesis §10.2.1",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "internal/core/raft/role/Follower.java",
                 "request.lastIndex().min(peer.persistence().durableIndex())",
@@ -27,13 +27,13 @@ final class DurabilityMutants {
         mutant(
                 "a follower replies to a heartbeat before its term is on disk",
                 "§5.1",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit("internal/core/raft/role/Follower.java", "|| !isTermAndPromiseDurable()", ""))
             .withFirstSeed(511),
         mutant(
             "the outbox releases messages before the writes that they depend on are durable",
             "thesis §10.2.1",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "internal/core/raft/peer/Outbox.java",
                 "return message != null && persistence.isDurable(message.eventNumber());",
@@ -41,7 +41,7 @@ final class DurabilityMutants {
         mutant(
                 "a log truncation is lost when store events are merged",
                 "§5.3",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/persistence/StagedEvents.java",
                     "events.add(staged.event());",
@@ -51,7 +51,7 @@ final class DurabilityMutants {
         mutant(
                 "recovery ignores a log truncation",
                 "§5.3",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/persistence/RecoveredState.java",
                     "replayedEntries = replayedEntries.slice(0, (int) keptCount);",
@@ -60,7 +60,7 @@ final class DurabilityMutants {
         mutant(
             "a leader that steps down does not store its last entries",
             "thesis §10.2.1",
-            Story.PAUSED_LEADER,
+            Scenario.PAUSED_LEADER,
             edit(
                 "internal/core/raft/role/Leader.java",
                 "replicator.stageNewEntries(); abandonRequests();",
@@ -72,7 +72,7 @@ final class DurabilityMutants {
         mutant(
                 "a client receives the result of another leader's entry at the same index",
                 "§8",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/peer/PeerContext.java",
                     "private long lastNumber;",
@@ -105,13 +105,13 @@ final class DurabilityMutants {
         mutant(
                 "a former leader applies its own command in place of the committed one",
                 "§5.4.3",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit("internal/core/raft/leader/LeaderCommands.java", "decoded.clear();", ""))
             .withFirstSeed(3),
         mutant(
                 "an unknown outcome is reported as a refusal",
                 "§8",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/leader/LeaderCommands.java",
                     "new OutcomeUnknown( state.id() + \" no longer leads term \" + term"
@@ -121,7 +121,7 @@ final class DurabilityMutants {
         mutant(
                 "clients of a leader that steps down get no reply",
                 "§8",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/role/Leader.java",
                     "stageNewEntries(); abandonRequests();",

@@ -19,7 +19,7 @@ final class ElectionMutants {
         mutant(
                 "a vote is forgotten when a peer steps down in the same term",
                 "§5.2",
-                Story.SHORT_TIMEOUTS,
+                Scenario.SHORT_TIMEOUTS,
                 edit(
                     "internal/core/raft/role/RoleTransitions.java",
                     "new Follower(peer, this, leader);",
@@ -34,7 +34,7 @@ final class ElectionMutants {
         mutant(
             "a peer votes twice in a term",
             "§5.2",
-            Story.SHORT_TIMEOUTS,
+            Scenario.SHORT_TIMEOUTS,
             edit(
                 "internal/core/raft/rules/election/TermAndVote.java",
                 "return votedFor.isEmpty() || votedFor.get().equals(candidate);",
@@ -42,7 +42,7 @@ final class ElectionMutants {
         mutant(
                 "a vote is granted whatever the candidate's log contains",
                 "§5.4.1",
-                Story.LONG_LOG,
+                Scenario.LONG_LOG,
                 edit(
                     "admin/LogPosition.java",
                     "return term.equals(other.term) ?"
@@ -52,7 +52,7 @@ final class ElectionMutants {
         mutant(
             "logs are compared only by their length",
             "§5.4.1",
-            Story.LONG_LOG,
+            Scenario.LONG_LOG,
             edit(
                 "admin/LogPosition.java",
                 "return term.equals(other.term) ?"
@@ -61,7 +61,7 @@ final class ElectionMutants {
         mutant(
                 "logs are compared only by their last terms",
                 "§5.4.1",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "admin/LogPosition.java",
                     "return term.equals(other.term) ?"
@@ -71,7 +71,7 @@ final class ElectionMutants {
         mutant(
             "a candidate counts duplicate votes of the same voter",
             "§5.2",
-            Story.MINORITY,
+            Scenario.MINORITY,
             edit(
                 "internal/core/raft/rules/election/VoteTally.java",
                 "granted.add(voter);",
@@ -87,7 +87,7 @@ final class ElectionMutants {
         mutant(
             "a refused vote counts as granted",
             "§5.2",
-            Story.OVERLAPPING_ELECTIONS,
+            Scenario.OVERLAPPING_ELECTIONS,
             edit(
                 "internal/core/raft/role/Candidate.java",
                 "return reply.granted() ? count(reply.from()) : this;",
@@ -95,7 +95,7 @@ final class ElectionMutants {
         mutant(
             "a vote of an older term counts",
             "§5.2",
-            Story.OVERLAPPING_ELECTIONS,
+            Scenario.OVERLAPPING_ELECTIONS,
             edit(
                 "internal/core/raft/role/Role.java",
                 "|| message instanceof PreVoteReply",
@@ -103,7 +103,7 @@ final class ElectionMutants {
         mutant(
             "a quorum is one peer too small",
             "§5",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "admin/Configuration.java",
                 "return peers.size() / 2 + 1;",
@@ -111,7 +111,7 @@ final class ElectionMutants {
         mutant(
             "a vote is sent before it is durable",
             "§5.2",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "internal/core/raft/role/Role.java",
                 "outbox.sendWhenDurable(request.from(), reply);",
@@ -119,7 +119,7 @@ final class ElectionMutants {
         mutant(
             "a candidate requests votes before its own vote is durable",
             "§5.2",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "internal/core/raft/role/Candidate.java",
                 "outbox.sendWhenDurable(other, request)",
@@ -127,7 +127,7 @@ final class ElectionMutants {
         mutant(
                 "a peer forgets its vote when it restarts",
                 "§5.2",
-                Story.OVERLAPPING_ELECTIONS,
+                Scenario.OVERLAPPING_ELECTIONS,
                 edit(
                     "internal/core/raft/persistence/RecoveredState.java",
                     "votedFor = Optional.of(vote.candidate());",
@@ -140,7 +140,7 @@ final class ElectionMutants {
         mutant(
             "a follower ignores that its leader's process has stopped",
             "own: an election begins soon after the leader's process has stopped",
-            Story.RESTARTED_LEADER,
+            Scenario.RESTARTED_LEADER,
             edit(
                 "internal/core/raft/feature/failover/LeaderWatch.java",
                 "handlers.add(PeerDown.class, this::onPeerDown);",
@@ -148,12 +148,12 @@ final class ElectionMutants {
         mutant(
             "a newer term without a vote is not persisted",
             "§5.1",
-            Story.OLD_TERM,
+            Scenario.OLD_TERM,
             edit("internal/core/raft/peer/PeerState.java", "stage(new TermStarted(newer));", "")),
         mutant(
                 "only a follower accepts a newer term",
                 "§5.1",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/role/Role.java",
                     "if (message.term().isNewerThan(state.term())) {",
@@ -163,7 +163,7 @@ final class ElectionMutants {
         mutant(
                 "entries of a leader of an older term are accepted",
                 "§5.1",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/role/Role.java",
                     "|| message instanceof PreVoteReply",
@@ -173,7 +173,7 @@ final class ElectionMutants {
         mutant(
             "a peer becomes a candidate without a pre-vote",
             "thesis §9.6",
-            Story.ISOLATED_FOLLOWER,
+            Scenario.ISOLATED_FOLLOWER,
             edit(
                 "internal/core/raft/role/PreCandidate.java",
                 "return count(state.id());",
@@ -181,12 +181,12 @@ final class ElectionMutants {
         mutant(
             "a pre-vote is granted while there is a leader",
             "thesis §4.2.3",
-            Story.ONE_WAY_LINK,
+            Scenario.ONE_WAY_LINK,
             edit("internal/core/raft/role/Role.java", "!wouldDisrupt &&", "")),
         mutant(
             "a heartbeat does not restart the election timer",
             "§5.2",
-            Story.WITHOUT_FAULTS,
+            Scenario.WITHOUT_FAULTS,
             edit(
                 "internal/core/raft/role/Follower.java",
                 "peer.leaderContact().heard(from); electionTimer.restart();",
@@ -194,7 +194,7 @@ final class ElectionMutants {
         mutant(
                 "a new leader appends no entry of its own term",
                 "§8",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/role/Leader.java",
                     "scheduleHeartbeat(); replicator.append(LogEntry.noOp(term));",

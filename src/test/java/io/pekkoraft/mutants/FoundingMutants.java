@@ -17,17 +17,17 @@ final class FoundingMutants {
         mutant(
             "a cluster's founder does not wait for the leases of the former members",
             ONE_CLUSTER,
-            Story.RESTARTED_MAJORITY,
+            Scenario.RESTARTED_MAJORITY,
             edit(FOUNDER, "cluster.leaseTimeout().orElseThrow()", "Duration.ZERO")),
         mutant(
             "a cluster's founder counts voters that still renew former leases",
             ONE_CLUSTER,
-            Story.FOUNDING_STEPS,
+            Scenario.FOUNDING_STEPS,
             edit(FOUNDER, "hasQuorumWith(foundingVersion)", "hasQuorumWith(1)")),
         mutant(
             "a member uses the store before the table records it",
             ONE_CLUSTER,
-            Story.NEW_MEMBER,
+            Scenario.NEW_MEMBER,
             edit(
                 "internal/cluster/placement/node/PlacementActor.java",
                 "joiner.isKnownToFounders(nodes, current)",

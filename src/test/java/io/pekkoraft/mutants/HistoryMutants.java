@@ -17,12 +17,12 @@ final class HistoryMutants {
         mutant(
             "history: a notification without a serializer fails its command",
             RULE,
-            Story.NOTIFICATION_SERIALIZER_ADDED,
+            Scenario.NOTIFICATION_SERIALIZER_ADDED,
             edit(APPLIER, "runtime.hasLegacyRules() && canUndo", "canUndo")),
         mutant(
             "history: a timer without a serializer fails its command",
             RULE,
-            Story.TIMER_SERIALIZER_ADDED,
+            Scenario.TIMER_SERIALIZER_ADDED,
             edit(
                 "internal/core/raft/rules/apply/TimerChanges.java",
                 "before.hasLegacyRules() && e.isDeterministic() && canUndo.getAsBoolean()",
@@ -30,7 +30,7 @@ final class HistoryMutants {
         mutant(
             "history: the size of cached replies expires sessions",
             RULE,
-            Story.LARGE_REPLIES,
+            Scenario.LARGE_REPLIES,
             edit(
                 "internal/core/raft/rules/session/SessionTable.java",
                 "if (!hasLegacyRules) {",
@@ -38,27 +38,27 @@ final class HistoryMutants {
         mutant(
             "history: a notification that 0.3.0 has refused takes effect",
             RULE,
-            Story.PUBLISHING,
+            Scenario.PUBLISHING,
             edit(APPLIER, "runtime.hasLegacyRules() && canUndo", "false && canUndo")),
         mutant(
             "history: a negative delay that 0.3.0 has refused takes effect",
             RULE,
-            Story.LEGACY_DELAY,
+            Scenario.LEGACY_DELAY,
             edit(APPLIER, "LegacyRules.call(handler)", "ApplicationCode.call(handler)")),
         mutant(
             "history: no snapshot follows a raise of the version",
             RULE,
-            Story.VERSION_DROPPED,
+            Scenario.VERSION_DROPPED,
             edit(APPLIER, "rulesChangedAt = index;", "")),
         mutant(
             "history: a peer replays a version that it has dropped",
             RULE,
-            Story.RELEASE_SKIPPED,
+            Scenario.RELEASE_SKIPPED,
             edit(APPLIER, "if (isVersionInEffectDropped()) {", "if (false) {")),
         mutant(
             "history: a peer that cannot replay its log requests no snapshot",
             RULE,
-            Story.RELEASE_SKIPPED,
+            Scenario.RELEASE_SKIPPED,
             edit(
                 "internal/core/raft/feature/version/VersionMismatch.java",
                 "state.requireSnapshot();",
@@ -66,7 +66,7 @@ final class HistoryMutants {
         mutant(
             "history: a leader accepts commands under a version that it has dropped",
             RULE,
-            Story.VERSION_IN_EFFECT_DROPPED,
+            Scenario.VERSION_IN_EFFECT_DROPPED,
             edit(
                 "internal/core/raft/feature/version/LeaderVersion.java",
                 "awaitsFounders() || hasDroppedRequired()",
@@ -74,7 +74,7 @@ final class HistoryMutants {
         mutant(
             "history: a leader fires timers under a version that it has dropped",
             RULE,
-            Story.VERSION_IN_EFFECT_DROPPED,
+            Scenario.VERSION_IN_EFFECT_DROPPED,
             edit(
                 "internal/core/raft/feature/timer/LeaderTimers.java",
                 "|| applier.isVersionInEffectDropped()",

@@ -23,12 +23,12 @@ final class JournalMutants {
         mutant(
             "the writer confirms a read although it is deposed",
             ANSWER,
-            Story.WRITER,
+            Scenario.WRITER,
             edit("internal/store/writer/WriterSession.java", "fence.epoch() != epoch", "false")),
         mutant(
             "the writer repeats a write whose outcome is unknown",
             ANSWER,
-            Story.WRITER,
+            Scenario.WRITER,
             edit(
                 "internal/store/writer/WriterSession.java",
                 "failure instanceof NotLeader ||",
@@ -36,7 +36,7 @@ final class JournalMutants {
         mutant(
             "the writer takes a batch of its successor for its own",
             ANSWER,
-            Story.WRITER,
+            Scenario.WRITER,
             edit(
                 "internal/store/writer/BatchPipeline.java",
                 "fence.contains(epoch, sent.getFirst().number())",
@@ -44,7 +44,7 @@ final class JournalMutants {
         mutant(
             "the writer acknowledges a large write with its first batch",
             ANSWER,
-            Story.WRITER,
+            Scenario.WRITER,
             edit(
                 "internal/store/writer/BatchPipeline.java",
                 "unsent.getLast().writes.add(write);",
@@ -52,7 +52,7 @@ final class JournalMutants {
         mutant(
             "a feed skips the entry that did not fit into a page",
             FEED,
-            Story.FEEDS,
+            Scenario.FEEDS,
             edit(
                 "internal/store/schema/FeedScan.java",
                 "readTo = entry.offset() - 1;",
@@ -60,7 +60,7 @@ final class JournalMutants {
         mutant(
             "a feed skips the rest of a long index",
             FEED,
-            Story.FEEDS,
+            Scenario.FEEDS,
             edit(
                 "internal/store/schema/FeedScan.java",
                 "readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);",
@@ -68,7 +68,7 @@ final class JournalMutants {
         mutant(
             "a feed shows deleted events until they are swept",
             DELETION,
-            Story.FEEDS,
+            Scenario.FEEDS,
             edit(
                 "internal/store/schema/FeedScan.java",
                 "reference.number() <= headOf(reference).deletedTo()",
@@ -76,7 +76,7 @@ final class JournalMutants {
         mutant(
             "a feed accepts a position of another history",
             FEED,
-            Story.FEEDS,
+            Scenario.FEEDS,
             edit(
                 "internal/store/schema/FeedScan.java",
                 "OffsetGaps.contain(handle, seen)",
@@ -84,49 +84,49 @@ final class JournalMutants {
         mutant(
             "a deletion leaves the event at which its batch was full",
             DELETION,
-            Story.REQUESTS,
+            Scenario.REQUESTS,
             edit(
-                "internal/store/schema/Deletion.java",
+                "internal/store/schema/DeletionRules.java",
                 "Keys.numberOf(key) - 1",
                 "Keys.numberOf(key)")),
         mutant(
             "a deletion ignores the expected sequence number",
             DELETION,
-            Story.REQUESTS,
+            Scenario.REQUESTS,
             edit(
-                "internal/store/schema/Deletion.java",
+                "internal/store/schema/DeletionRules.java",
                 "head.requireHighest(id, request.expectedSequenceNr());",
                 "")),
         mutant(
             "a deletion leaves no mark for the next writer",
             DELETION,
-            Story.WRITER,
+            Scenario.WRITER,
             edit(
-                "internal/store/schema/Deletion.java",
+                "internal/store/schema/DeletionRules.java",
                 "change.put(keys.sweepMark(), new byte[0]);",
                 "")),
         mutant(
             "an event is stored behind a hole",
             HOLE,
-            Story.REQUESTS,
+            Scenario.REQUESTS,
             edit(
-                "internal/store/schema/Head.java",
+                "internal/store/schema/EntityHead.java",
                 "SequenceConflict.requireReached(persistenceId, highest, expected);",
                 "")),
         mutant(
             "a snapshot is stored behind a hole",
             HOLE,
-            Story.REQUESTS,
-            edit("internal/store/schema/Snapshots.java", "request.requiredSequenceNr()", "0")),
+            Scenario.REQUESTS,
+            edit("internal/store/schema/SnapshotRules.java", "request.requiredSequenceNr()", "0")),
         mutant(
             "a durable state is stored behind a hole",
             HOLE,
-            Story.REQUESTS,
-            edit("internal/store/schema/States.java", "state.revision() == 1", "true")),
+            Scenario.REQUESTS,
+            edit("internal/store/schema/DurableStateRules.java", "state.revision() == 1", "true")),
         mutant(
             "the writer serves from a store that is ahead of the log",
             ANSWER,
-            Story.WRITER,
+            Scenario.WRITER,
             edit(
                 "internal/store/writer/WriterActor.java",
                 "read.stored() > read.fence().lastBatch()",
@@ -134,7 +134,7 @@ final class JournalMutants {
         mutant(
             "the writer takes the batches of its successor for damage",
             ANSWER,
-            Story.WRITER,
+            Scenario.WRITER,
             edit(
                 "internal/store/writer/WriterActor.java",
                 "compared.latest().lastBatch() < compared.stored()",
@@ -142,17 +142,17 @@ final class JournalMutants {
         mutant(
             "a backup takes a file with a flipped bit",
             SOUND,
-            Story.BACKUP_FILES,
+            Scenario.BACKUP_FILES,
             edit(SOURCE, "checksum.value() == file.checksum()", "true")),
         mutant(
             "a backup ends at the number of the cut's batch, whatever its history",
             SOUND,
-            Story.BACKUP_FILES,
+            Scenario.BACKUP_FILES,
             edit(SOURCE, "position.equals(end)", "position.batch() >= end.batch()")),
         mutant(
             "a restore takes a file with a flipped bit",
             SOUND,
-            Story.RESTORED_FILES,
+            Scenario.RESTORED_FILES,
             edit(
                 "internal/recovery/backup/BackupDirectory.java",
                 "pieces.accept(piece); } open.requireMatch();",
@@ -160,12 +160,12 @@ final class JournalMutants {
         mutant(
             "a restore does not check the batches after a checkpoint",
             SOUND,
-            Story.RESTORED_FILES,
+            Scenario.RESTORED_FILES,
             edit(STAGED, "!reached.get().equals(end)", "false")),
         mutant(
             "a restore does not sync the files that it has copied",
             SOUND,
-            Story.RESTORED_FILES,
+            Scenario.RESTORED_FILES,
             edit(
                 STAGED,
                 "syncs.start(() -> copies.forEach(copy -> files.sync(copy.resolve(file.name()))));",
@@ -173,7 +173,7 @@ final class JournalMutants {
         mutant(
             "a backup trusts the pause of the writers",
             CUT,
-            Story.BACKUP_CUT,
+            Scenario.BACKUP_CUT,
             edit(
                 "internal/recovery/backup/ConsistentCut.java",
                 "latest.get(group).lastBatch() != handles.get(group)",
@@ -181,7 +181,7 @@ final class JournalMutants {
         mutant(
             "a backup checks a view before all views exist",
             CUT,
-            Story.BACKUP_CUT,
+            Scenario.BACKUP_CUT,
             edit(
                 "internal/recovery/backup/ConsistentCut.java",
                 "return forAll(groups, hold, \"did not pause\")",

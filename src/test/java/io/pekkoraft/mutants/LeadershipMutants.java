@@ -17,7 +17,7 @@ final class LeadershipMutants {
         mutant(
             "a leader that hears from no quorum does not step down",
             "thesis §6.2",
-            Story.LEADER_WITHOUT_REPLIES,
+            Scenario.LEADER_WITHOUT_REPLIES,
             edit(
                 "internal/core/raft/role/Leader.java",
                 "if (hasLostQuorum()) { return become.follower(); }",
@@ -25,7 +25,7 @@ final class LeadershipMutants {
         mutant(
             "a leader with a stalled disk does not step down",
             "own: a stalled disk causes no outage",
-            Story.STALLED_DISK,
+            Scenario.STALLED_DISK,
             edit(
                 "internal/core/raft/feature/disk/DiskStallDetector.java",
                 "(action == Action.CAMPAIGN || action == Action.LEAD)",
@@ -37,7 +37,7 @@ final class LeadershipMutants {
         mutant(
             "a peer with a stalled disk becomes a candidate",
             "own: a stalled disk causes no outage",
-            Story.STALLED_DISK,
+            Scenario.STALLED_DISK,
             edit(
                 "internal/core/raft/feature/disk/DiskStallDetector.java",
                 "return isStalled &&",
@@ -50,7 +50,7 @@ final class LeadershipMutants {
         mutant(
             "a leadership transfer that times out is never aborted",
             "thesis §3.10",
-            Story.FAILED_TRANSFER,
+            Scenario.FAILED_TRANSFER,
             edit(
                 "internal/core/raft/leader/LeadershipTransfer.java",
                 "currentTransfer = Optional.empty(); pending.timedOut(limit);",
@@ -58,7 +58,7 @@ final class LeadershipMutants {
         mutant(
             "TimeoutNow is sent before the successor has the whole log",
             "thesis §3.10",
-            Story.TRANSFER,
+            Scenario.TRANSFER,
             edit(
                 "internal/core/raft/leader/LeadershipTransfer.java",
                 "&& replicator.followers().match(successor).equals(lastIndex)",
@@ -66,7 +66,7 @@ final class LeadershipMutants {
         mutant(
             "a leader steps down for a transfer before its clients have their replies",
             "own: a transfer fails no command",
-            Story.REPLIES_BEFORE_TRANSFER,
+            Scenario.REPLIES_BEFORE_TRANSFER,
             edit(
                 "internal/core/raft/leader/LeadershipTransfer.java",
                 "&& (applier.lastApplied().equals(lastIndex) "
@@ -76,7 +76,7 @@ final class LeadershipMutants {
             "a peer with a low priority waits too long for peers with higher priorities to become"
                 + " candidates",
             "own: priorities never leave a group without a leader",
-            Story.PREFERRED_LEADER_ISOLATED,
+            Scenario.PREFERRED_LEADER_ISOLATED,
             edit(
                 "internal/core/common/settings/ElectionTimeout.java",
                 "return wait.compareTo(max) < 0 ? wait : max;",

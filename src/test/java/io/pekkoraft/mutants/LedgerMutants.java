@@ -15,8 +15,8 @@ final class LedgerMutants {
   private static final String HONEST = "own: a view is called incomplete only with a cause";
   private static final String CURRENT =
       "own: a read that has waited sees its write, and a lag of 0 means caught up";
-  private static final String HOLDS = "internal/store/Holds.java";
-  private static final String GAPS = "internal/projection/view/Gaps.java";
+  private static final String HOLDS = "internal/store/DeletionHolds.java";
+  private static final String GAPS = "internal/projection/view/GapDetector.java";
 
   private LedgerMutants() {}
 
@@ -25,12 +25,12 @@ final class LedgerMutants {
         mutant(
             "ledger: a deletion does not wait for a projection that has read anything",
             EXACT,
-            Story.LEDGERS,
+            Scenario.LEDGERS,
             edit(HOLDS, "hold.processedTo() < offset", "hold.processedTo() == 0")),
         mutant(
                 "ledger: a deletion does not wait for a rebuild",
                 EXACT,
-                Story.LEDGERS,
+                Scenario.LEDGERS,
                 edit(
                     "internal/projection/state/ProjectionHolds.java",
                     "projection.live()",
@@ -39,20 +39,20 @@ final class LedgerMutants {
         mutant(
             "ledger: a deletion waits for ever for a paused projection",
             "own: the erasure deadline holds",
-            Story.LONG_PAUSE,
+            Scenario.LONG_PAUSE,
             edit(HOLDS, "deletion > expiredTo", "true")),
         mutant(
             "ledger: a projection passes a gap without a record",
             EXACT,
-            Story.LONG_PAUSE,
+            Scenario.LONG_PAUSE,
             edit(
-                "internal/projection/runtime/Intake.java",
+                "internal/projection/runtime/EnvelopeTracker.java",
                 "recordGap.apply(start)",
                 "sources.recorded()")),
         mutant(
             "ledger: each removed event counts as missed",
             HONEST,
-            Story.LEDGERS,
+            Scenario.LEDGERS,
             edit(
                 GAPS,
                 "SourceStarts.neededAfter(state, position.feed(), it)",
@@ -60,7 +60,7 @@ final class LedgerMutants {
         mutant(
             "ledger: an ordinary query gets the events that are held back",
             "own: an entity and an ordinary query never see a deleted event",
-            Story.LEDGERS,
+            Scenario.LEDGERS,
             edit(
                 "internal/store/schema/FeedScan.java",
                 "!request.isForProjection() && isDeleted(reference)",
@@ -68,17 +68,18 @@ final class LedgerMutants {
         mutant(
             "ledger: a new owner of slices repeats what the former one has saved",
             EXACT,
-            Story.LEDGERS,
+            Scenario.LEDGERS,
             edit("internal/store/plugin/query/OwnSlices.java", "share.after());", "0);")),
         mutant(
             "ledger: an older release overwrites the row of a newer one",
             "own: an older release drops nothing that a newer one has written",
-            Story.SECOND_RELEASE,
-            edit("internal/projection/rules/Commits.java", "highestVersion > version", "false")),
+            Scenario.SECOND_RELEASE,
+            edit(
+                "internal/projection/rules/CommitRules.java", "highestVersion > version", "false")),
         mutant(
             "ledger: a wait ends while the view is behind",
             CURRENT,
-            Story.LEDGERS,
+            Scenario.LEDGERS,
             edit(
                 "internal/projection/state/WaitGoal.java",
                 "it.processedTo() < Source",
@@ -86,7 +87,7 @@ final class LedgerMutants {
         mutant(
             "ledger: a lag is 0 while events wait",
             CURRENT,
-            Story.LEDGERS,
+            Scenario.LEDGERS,
             edit("internal/projection/view/OffsetInspector.java", "backlog.isEmpty()", "true")));
   }
 }

@@ -12,7 +12,7 @@ final class LocalReadMutants {
   private static final String PROGRESS = "own: each instance of a projection makes progress";
   private static final String COST = "own: a waiting reader causes no needless message";
   private static final String RULE = "internal/projection/rules/LocalReadRule.java";
-  private static final String COMMITS = "internal/projection/rules/Commits.java";
+  private static final String COMMITS = "internal/projection/rules/CommitRules.java";
   private static final String WRITER = "internal/projection/view/ViewWriter.java";
   private static final String SOURCE = "internal/projection/view/RowSource.java";
   private static final String READS = "internal/store/client/LocalReplicaReads.java";
@@ -24,36 +24,36 @@ final class LocalReadMutants {
         mutant(
             "local read: the replica may lack the last commit of the run",
             SERIAL,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(RULE, "stored.revision() >= lastCommit.revision()", "true")),
         mutant(
             "local read: a deposed leader may lack the last commit of the run",
             SERIAL,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(
                 "internal/projection/rules/ProjectionReadRules.java",
-                "LocalReadRule.answer(request.rows(), request.lastCommit(), generation.store())",
+                "LocalReadRule.answer(request.rows(), request.lastCommit(), build.store())",
                 "Optional.of(readRows(request.rows()))")),
         mutant(
             "local read: the rows of a deposed leader count as linearizable",
             FAILURES,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(SOURCE, "mayBeOutdated = true;", ""),
             edit(SOURCE, "local.isPresent() ?", "local.isPresent() && (mayBeOutdated = true) ?")),
         mutant(
             "local read: the replica may lack the start of the run",
             SERIAL,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(RULE, "stored.run() == lastCommit.run()", "true")),
         mutant(
             "local read: the replica may have half of a large change",
             SERIAL,
-            Story.LOCAL_READS,
-            edit(RULE, "!LargeChangeRules.mustWait(read, generation)", "true")),
+            Scenario.LOCAL_READS,
+            edit(RULE, "!LargeChangeRules.mustWait(read, build)", "true")),
         mutant(
             "local read: a transaction that changes no row is not validated",
             SERIAL,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(
                 COMMITS,
                 "var isCurrent = validate(transaction, before);",
@@ -62,64 +62,64 @@ final class LocalReadMutants {
         mutant(
             "local read: the rows of another writer are not validated",
             SERIAL,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(COMMITS, "run == view.lastWriter()", "view.lastWriter() != 0")),
         mutant(
             "local read: the failure of a handler is not repeated",
             FAILURES,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(WRITER, "buffer.failure().isPresent() && buffer.source.mayBeOutdated()", "false")),
         mutant(
             "local read: a change that is too large is not repeated",
             FAILURES,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(
                 WRITER, "buffer.done() > 1 || buffer.source.mayBeOutdated()", "buffer.done() > 1")),
         mutant(
             "local read: a change of a newer release's row is not repeated",
             FAILURES,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(WRITER, "return buffer.source.mayBeOutdated() ?", "return false ?")),
         mutant(
             "local read: a transaction is repeated with the same outdated rows",
             PROGRESS,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(WRITER, "lastCommit = Optional.empty(); attempts++;", "attempts++;")),
         mutant(
             "waiting readers: the leader asks a quorum before it serves a handler",
             COST,
-            Story.LOCAL_READS,
+            Scenario.LOCAL_READS,
             edit(
                 "internal/projection/state/ProjectionRequests.java",
-                "return rows.inGeneration(); } @Override public boolean mayBeStale() { return"
+                "return rows.inBuild(); } @Override public boolean mayBeStale() { return"
                     + " true;",
-                "return rows.inGeneration(); } @Override public boolean mayBeStale() { return"
+                "return rows.inBuild(); } @Override public boolean mayBeStale() { return"
                     + " false;")),
         mutant(
             "waiting readers: each read makes the deferred follower write",
             COST,
-            Story.WAITING_READERS,
+            Scenario.WAITING_READERS,
             edit(
-                "internal/core/raft/leader/Heartbeats.java",
+                "internal/core/raft/leader/HeartbeatSender.java",
                 "asked.removeIf(quorumFirst::isDeferred);",
                 "")),
         mutant(
             "local read: an instance waits for a stalled disk",
             PROGRESS,
-            Story.WITHOUT_USABLE_REPLICA,
+            Scenario.WITHOUT_USABLE_REPLICA,
             edit(READS, "Duration.ofMillis(500)", "Duration.ofHours(1)")),
         mutant(
             "local read: each transaction tries a stalled disk again",
             PROGRESS,
-            Story.WITHOUT_USABLE_REPLICA,
+            Scenario.WITHOUT_USABLE_REPLICA,
             edit(READS, "stalledReads.get() > 0", "false")),
         mutant(
             "local read: a read that fails ends the run",
             PROGRESS,
-            Story.WITHOUT_USABLE_REPLICA,
+            Scenario.WITHOUT_USABLE_REPLICA,
             edit(
                 READS,
                 "result.complete(failure == null ? value : Optional.empty());",
-                "Ask.completing(result).accept(value, failure);")));
+                "LocalAsk.completing(result).accept(value, failure);")));
   }
 }

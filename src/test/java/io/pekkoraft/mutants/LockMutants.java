@@ -23,37 +23,37 @@ final class LockMutants {
         mutant(
             "a lock's token is the term",
             TOKENS,
-            Story.LOCK_CHAOS,
+            Scenario.LOCK_CHAOS,
             edit(MACHINE, "context.index().value()", "context.term().value()")),
         mutant(
             "the next holder of a lock inherits the token",
             TOKENS,
-            Story.LOCK_CHAOS,
+            Scenario.LOCK_CHAOS,
             edit("lock/LockState.java", "isHeldBy(claim) ? 0 : token", "token")),
         mutant(
             "a waiter that leaves ends the holder's grant",
             EXCLUSION,
-            Story.LOCK_CHAOS,
+            Scenario.LOCK_CHAOS,
             edit("lock/LockState.java", "isHeldBy(claim) ? 0 : token", "0")),
         mutant(
             "a lock's holder counts from the reply",
             EXCLUSION,
-            Story.PAUSED_HOLDER,
+            Scenario.PAUSED_HOLDER,
             edit(CLAIMANT, "answered.sentAt()", "now()")),
         mutant(
             "a lock's holder relies on its timer instead of the clock",
             EXCLUSION,
-            Story.PAUSED_HOLDER,
+            Scenario.PAUSED_HOLDER,
             edit("lock/HeldLock.java", "clock.getAsLong() - validUntil >= 0", "false")),
         mutant(
             "a lock's holder allows for no drift",
             EXCLUSION,
-            Story.CUT_OFF_HOLDER,
+            Scenario.CUT_OFF_HOLDER,
             edit("lock/TimeToLive.java", "* (1 - maxClockDrift) / (1 + maxClockDrift)", "")),
         mutant(
             "a grant from the queue counts from its notification",
             EXCLUSION,
-            Story.UNRENEWED_GRANT,
+            Scenario.UNRENEWED_GRANT,
             edit(
                 CLAIMANT,
                 "known.notified(notified.report())",
@@ -61,7 +61,7 @@ final class LockMutants {
         mutant(
             "a lock's renewal does not start the timer again",
             EXCLUSION,
-            Story.LOCK_CHAOS,
+            Scenario.LOCK_CHAOS,
             edit(
                 MACHINE,
                 "change.keepAlive(renew.lock(), lock, renew.claim(), renew.timeToLive())",
@@ -69,22 +69,22 @@ final class LockMutants {
         mutant(
             "a grant is not published",
             HAND_OVER,
-            Story.FAIR_QUEUE,
+            Scenario.FAIR_QUEUE,
             edit(MACHINE, "hasNewHolder && !next.isHeldBy(sender)", "false")),
         mutant(
             "a cancelled waiter stays in the queue",
             HAND_OVER,
-            Story.WITHDRAWALS,
+            Scenario.WITHDRAWALS,
             edit(CLAIMANT, "if (cancelled != null)", "if (false)")),
         mutant(
             "withLock keeps the lock of a job that has failed",
             HAND_OVER,
-            Story.FINISHED_JOBS,
+            Scenario.FINISHED_JOBS,
             edit(JOB, "mayStillRun(failure) ? lock", "failure != null ? lock")),
         mutant(
             "withLock releases the lock of a running job when its caller gives up",
             RUNNING_JOB,
-            Story.IMPATIENT_CALLERS,
+            Scenario.IMPATIENT_CALLERS,
             edit(
                 JOB,
                 "acquired.cancel(false)",
@@ -92,12 +92,12 @@ final class LockMutants {
         mutant(
             "withLock takes a timeout for the end of its job",
             RUNNING_JOB,
-            Story.ABANDONED_JOBS,
+            Scenario.ABANDONED_JOBS,
             edit(JOB, "lock.abandon()", "lock.release()")),
         mutant(
             "a closing client releases the lock of a running job",
             RUNNING_JOB,
-            Story.CLOSING_HOLDERS,
+            Scenario.CLOSING_HOLDERS,
             edit(
                 CLAIMANT,
                 "() -> awaitingEndOfJob(lock)",
@@ -105,17 +105,17 @@ final class LockMutants {
         mutant(
             "a closing client lets the lock of a stopped job expire",
             HAND_OVER,
-            Story.CLOSING_HOLDERS,
+            Scenario.CLOSING_HOLDERS,
             edit(CLAIMANT, "() -> awaitingEndOfJob(lock)", "() -> lose(lock, Reason.CLOSED)")),
         mutant(
             "a lock's renewal waits behind new requests",
             "own: a healthy holder keeps its lock",
-            Story.FLOOD_OF_LOCKS,
+            Scenario.FLOOD_OF_LOCKS,
             edit(CLAIMANT, "Urgency.HOLDER", "Urgency.NEW_CLAIM")),
         mutant(
             "a founder of a recreated group begins at term 1",
             TOKENS,
-            Story.GROUP_AFTER_DELETION,
+            Scenario.GROUP_AFTER_DELETION,
             edit(
                 "internal/core/raft/identity/GroupFormation.java",
                 "NewStart.of(joined.group())",

@@ -25,7 +25,7 @@ final class MembershipMutants {
         mutant(
             "a configuration takes effect only when it is committed",
             "§6",
-            Story.REPLACED_PEERS,
+            Scenario.REPLACED_PEERS,
             edit(
                 "internal/core/raft/peer/PeerState.java",
                 "return membership.current();",
@@ -33,7 +33,7 @@ final class MembershipMutants {
         mutant(
             "a configuration stays in effect after its entry was truncated",
             "§6",
-            Story.CHANGE_IN_MINORITY,
+            Scenario.CHANGE_IN_MINORITY,
             edit(
                 "internal/core/raft/peer/PeerState.java",
                 "membership.truncatedFrom(appended.first());",
@@ -41,7 +41,7 @@ final class MembershipMutants {
         mutant(
             "a joint configuration is left without waiting for a commit",
             "§6",
-            Story.REPLACED_PEERS,
+            Scenario.REPLACED_PEERS,
             edit(
                 "internal/core/raft/rules/membership/Membership.java",
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
@@ -49,7 +49,7 @@ final class MembershipMutants {
         mutant(
             "a joint configuration is never left",
             "§6",
-            Story.REPLACED_PEERS,
+            Scenario.REPLACED_PEERS,
             edit(
                 "internal/core/raft/leader/LeaderMembership.java",
                 "state.membership().afterJoint(state.log().committed(), replicator.firstOwnIndex())"
@@ -58,7 +58,7 @@ final class MembershipMutants {
         mutant(
             "a leader starts a change before it has committed an entry of its term",
             "thesis §4.1",
-            Story.CHANGE_AFTER_ELECTION,
+            Scenario.CHANGE_AFTER_ELECTION,
             edit(
                 "internal/core/raft/rules/membership/Membership.java",
                 "if (!committed.isAtLeast(firstOwnIndex)) {",
@@ -66,7 +66,7 @@ final class MembershipMutants {
         mutant(
             "a joint configuration is left when only an earlier entry is committed",
             "§6",
-            Story.REPLACED_PEERS,
+            Scenario.REPLACED_PEERS,
             edit(
                 "internal/core/raft/rules/membership/Membership.java",
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
@@ -74,7 +74,7 @@ final class MembershipMutants {
         mutant(
             "in a joint configuration, a majority of the new voters is enough",
             "§6",
-            Story.CHANGE_IN_MINORITY,
+            Scenario.CHANGE_IN_MINORITY,
             edit(
                 "admin/Configuration.java",
                 "&& (!isJoint() || Majority.agrees(outgoing, agreeing));",
@@ -90,7 +90,7 @@ final class MembershipMutants {
         mutant(
             "acknowledgements of learners count towards a quorum",
             "thesis §4.2.1",
-            Story.LEARNERS,
+            Scenario.LEARNERS,
             edit(
                 "admin/Configuration.java",
                 "var match = Majority.match(voters, matchIndexOf);",
@@ -98,7 +98,7 @@ final class MembershipMutants {
         mutant(
             "a removed leader steps down before its removal is committed",
             "§6",
-            Story.REMOVED_LEADER,
+            Scenario.REMOVED_LEADER,
             edit(
                 "internal/core/raft/rules/membership/Membership.java",
                 "return !current().isVoter(leader) && isCommitted(committed);",
@@ -106,7 +106,7 @@ final class MembershipMutants {
         mutant(
             "a removed leader does not step down",
             "§6",
-            Story.REMOVED_LEADER,
+            Scenario.REMOVED_LEADER,
             edit(
                 "internal/core/raft/role/Leader.java",
                 "return membership.mustStepDown() ? stepDownAfterRemoval() : this;",
@@ -114,7 +114,7 @@ final class MembershipMutants {
         mutant(
             "a candidate that is not in the voter's configuration gets no vote",
             "§6",
-            Story.UNKNOWN_CANDIDATE,
+            Scenario.UNKNOWN_CANDIDATE,
             edit(
                 "internal/core/raft/role/Role.java",
                 "return mayDepose &&",
@@ -122,7 +122,7 @@ final class MembershipMutants {
         mutant(
             "votes and acknowledgements of another incarnation count towards a quorum",
             LOST_DISK_TOLERATED,
-            Story.LOST_DISK,
+            Scenario.LOST_DISK,
             edit(
                 "admin/Configuration.java",
                 "return incarnationOf(peer).map(incarnation::equals).orElse(true);",
@@ -130,7 +130,7 @@ final class MembershipMutants {
         mutant(
             "a message of another group is accepted",
             "own: peers ignore messages of other groups",
-            Story.OTHER_GROUP,
+            Scenario.OTHER_GROUP,
             edit(
                 "internal/core/raft/identity/SenderCheck.java",
                 "!envelope.group().equals(state.groupId())",
@@ -138,7 +138,7 @@ final class MembershipMutants {
         mutant(
             "a group is founded without the incarnations of its founders",
             LOST_DISK_TOLERATED,
-            Story.LOST_DISK,
+            Scenario.LOST_DISK,
             edit(
                 "internal/core/raft/identity/GroupFormation.java",
                 "new GroupJoined(newGroup, discoveredFounders())",
@@ -150,7 +150,7 @@ final class MembershipMutants {
         mutant(
             "a removed peer is not notified of its removal",
             "§6",
-            Story.REMOVAL_NOTICE,
+            Scenario.REMOVAL_NOTICE,
             edit(
                 "internal/core/raft/leader/LeaderMembership.java",
                 "removedPeers.values().forEach(notifier ->",
@@ -163,7 +163,7 @@ final class MembershipMutants {
         mutant(
             "a learner is promoted on the basis of an old match index, without a new reply",
             LOST_DISK_TOLERATED,
-            Story.LEARNER_WITHOUT_DISK,
+            Scenario.LEARNER_WITHOUT_DISK,
             edit(
                 "internal/core/raft/leader/LeaderMembership.java",
                 "hasAnswered ? followers.match(newVoter) : LogIndex.ZERO,",
@@ -171,7 +171,7 @@ final class MembershipMutants {
         mutant(
             "a new voter is added before it has caught up",
             "thesis §4.2.1",
-            Story.UNREACHABLE_VOTER,
+            Scenario.UNREACHABLE_VOTER,
             edit(
                 "internal/core/raft/leader/LeaderMembership.java",
                 "} else if (verdicts.values().stream().allMatch(Verdict.CAUGHT_UP::equals)) {",

@@ -19,12 +19,12 @@ final class MoveMutants {
         mutant(
             "the placement group does not follow the only group",
             ONE_QUORUM,
-            Story.MOVE_PLANS,
+            Scenario.MOVE_PLANS,
             edit("internal/cluster/placement/plan/MovePlanner.java", ".or(this::follow)", "")),
         mutant(
             "the placement group moves while the only group is copied",
             ONE_QUORUM,
-            Story.MOVE_PLANS,
+            Scenario.MOVE_PLANS,
             edit(
                 "internal/cluster/placement/plan/MovePlanner.java",
                 "&& !(follows(group) && hasMove(FIRST_GROUP))",
@@ -32,7 +32,7 @@ final class MoveMutants {
         mutant(
             "a move promotes a learner that has not caught up",
             AVAILABLE,
-            Story.MOVE_STEPS,
+            Scenario.MOVE_STEPS,
             edit(
                 "internal/cluster/placement/driver/ReplicaMove.java",
                 "|| !target.hasCaughtUp()",
@@ -40,7 +40,7 @@ final class MoveMutants {
         mutant(
             "a move removes the leader",
             AVAILABLE,
-            Story.MOVE_STEPS,
+            Scenario.MOVE_STEPS,
             edit(
                 "internal/cluster/placement/driver/ReplicaMove.java",
                 "return new TransferLeadership();",
@@ -48,7 +48,7 @@ final class MoveMutants {
         mutant(
             "a move leaves half of the voters without the data",
             AVAILABLE,
-            Story.MOVE_STEPS,
+            Scenario.MOVE_STEPS,
             edit(
                 "internal/cluster/placement/driver/ReplicaMove.java",
                 "2 * sound > remaining.size()",
@@ -56,7 +56,7 @@ final class MoveMutants {
         mutant(
             "a move keeps its source in the group",
             TABLE,
-            Story.MOVE_STEPS,
+            Scenario.MOVE_STEPS,
             edit(
                 "internal/cluster/placement/driver/ReplicaMove.java",
                 "change = change.remove(sourcePeer());",
@@ -64,7 +64,7 @@ final class MoveMutants {
         mutant(
             "a deposed driver repeats a move that has ended",
             TABLE,
-            Story.MOVE_STEPS,
+            Scenario.MOVE_STEPS,
             edit(
                 "internal/cluster/placement/driver/ReplicaMove.java",
                 "moves.contains(move) ? step : WAIT",
@@ -72,7 +72,7 @@ final class MoveMutants {
         mutant(
             "a move believes a deposed leader",
             TABLE,
-            Story.MOVE_STEPS,
+            Scenario.MOVE_STEPS,
             edit(
                 "internal/cluster/placement/driver/ReplicaMove.java",
                 ".filter(committed -> isCurrent(committed, statuses))",

@@ -12,18 +12,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A deliberate mistake in the main source code. It breaks one rule, and a story (a simulated test
- * scenario) must reveal it.
+ * A deliberate mistake in the main source code. It breaks one rule, and a simulated test scenario
+ * must reveal it.
  *
  * @param name describes the mistake
  * @param brokenRule a section of the paper or the thesis, or a guarantee of this library. The
  *     prefix {@code own:} marks such a guarantee
- * @param story the story that must fail with this mutant
+ * @param scenario the scenario that must fail with this mutant
  * @param firstSeed the first seed to run; for a mutant that few seeds reveal, a seed that is known
  *     to reveal it
  * @param edits the changes that make the mistake
  */
-record Mutant(String name, String brokenRule, Story story, long firstSeed, List<Edit> edits) {
+record Mutant(String name, String brokenRule, Scenario scenario, long firstSeed, List<Edit> edits) {
   private static final Path SOURCES = Path.of("src/main/java/io/pekkoraft");
 
   /**
@@ -47,12 +47,12 @@ record Mutant(String name, String brokenRule, Story story, long firstSeed, List<
     }
   }
 
-  static Mutant mutant(String name, String brokenRule, Story story, Edit... edits) {
-    return new Mutant(name, brokenRule, story, 1, List.of(edits));
+  static Mutant mutant(String name, String brokenRule, Scenario scenario, Edit... edits) {
+    return new Mutant(name, brokenRule, scenario, 1, List.of(edits));
   }
 
   Mutant withFirstSeed(long seed) {
-    return new Mutant(name, brokenRule, story, seed, edits);
+    return new Mutant(name, brokenRule, scenario, seed, edits);
   }
 
   static Edit edit(String file, String text, String replacement) {

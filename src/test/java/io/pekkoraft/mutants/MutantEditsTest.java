@@ -23,7 +23,7 @@ class MutantEditsTest {
         mutant(
             "outdated",
             "",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit("internal/core/raft/role/Follower.java", "no such code", ""));
     assertThatThrownBy(outdated::patched)
         .hasMessageContaining("\"outdated\" no longer matches")

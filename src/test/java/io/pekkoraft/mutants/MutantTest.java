@@ -26,8 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the
- * broken rule and the seed of each mutant. {@link MutantSelection} decides which mutants run.
+ * Checks that every mutant is caught by its scenario. {@code target/mutants.md} lists the scenario,
+ * the broken rule and the seed of each mutant. {@link MutantSelection} decides which mutants run.
  * {@code -Dmutants.from=N} starts with seed N, and {@code -Dmutants.seeds=N} tries up to N seeds.
  */
 @Tag("simulated")
@@ -41,15 +41,15 @@ class MutantTest {
   private static final Level ORIGINAL_LOG_LEVEL = ROOT_LOGGER.getLevel();
   private static final List<String> REPORT_ROWS = new ArrayList<>();
 
-  /** The pairs of story and seed that have already been run with the unchanged source. */
+  /** The pairs of scenario and seed that have already been run with the unchanged source. */
   private static final Set<String> UNCHANGED_RUNS = new HashSet<>();
 
-  private static StoryRunner unchanged;
+  private static ScenarioRunner unchanged;
 
   @BeforeAll
   static void turnLogOffAndLoadUnchangedSource() {
     ROOT_LOGGER.setLevel(Level.OFF); // Mutants log many errors.
-    unchanged = new StoryRunner(Mutants.NONE);
+    unchanged = new ScenarioRunner(Mutants.NONE);
   }
 
   @AfterAll
@@ -57,7 +57,7 @@ class MutantTest {
     ROOT_LOGGER.setLevel(ORIGINAL_LOG_LEVEL);
     unchanged = null;
     var table = new ArrayList<String>();
-    table.add("| mutant | breaks | story | reported as | seed | seconds |");
+    table.add("| mutant | breaks | scenario | reported as | seed | seconds |");
     table.add("|---|---|---|---|---|---|");
     table.addAll(REPORT_ROWS);
     REPORT_ROWS.clear();
@@ -78,38 +78,39 @@ class MutantTest {
   @DisplayName("a mutant is caught, and the unchanged source passes the same seed")
   void isCaught(Mutant mutant) {
     var startNanos = System.nanoTime();
-    var runner = new StoryRunner(mutant);
+    var runner = new ScenarioRunner(mutant);
     var first = FIRST_SEED.orElse(mutant.firstSeed());
-    var seeds = Integer.getInteger("mutants.seeds", mutant.story().seeds());
+    var seeds = Integer.getInteger("mutants.seeds", mutant.scenario().seeds());
     var seed = first;
-    var message = runner.run(mutant.story(), seed);
+    var message = runner.run(mutant.scenario(), seed);
     while (message == null && seed < first + seeds - 1) {
-      message = runner.run(mutant.story(), ++seed);
+      message = runner.run(mutant.scenario(), ++seed);
     }
     assertThat(message)
         .as(
             "the failure of %s, which must catch \"%s\". To look for another seed, run: %s"
                 + " -Dmutants.seeds=2000",
-            mutant.story(), mutant, MutantSelection.commandFor(mutant))
+            mutant.scenario(), mutant, MutantSelection.commandFor(mutant))
         .startsWith("Seed " + seed + " failed: ");
     assertThat(message)
         .doesNotContain("the simulation is not deterministic", "A thread outside the simulation");
     var seconds = (System.nanoTime() - startNanos) / 1e9;
     REPORT_ROWS.add(row(mutant, summary(message), seed, seconds));
-    if (UNCHANGED_RUNS.add(mutant.story() + " " + seed)) {
-      assertThat(unchanged.run(mutant.story(), seed))
+    if (UNCHANGED_RUNS.add(mutant.scenario() + " " + seed)) {
+      assertThat(unchanged.run(mutant.scenario(), seed))
           .as("the unchanged source, seed %s", seed)
           .isNull();
     }
   }
 
   @Test
-  @DisplayName("an edit that makes the leader slower but keeps it correct does not fail its story")
+  @DisplayName(
+      "an edit that makes the leader slower but keeps it correct does not fail its scenario")
   void correctVariantIsNotCaught() {
-    var runner = new StoryRunner(Mutants.SLOWER_LEADER);
+    var runner = new ScenarioRunner(Mutants.SLOWER_LEADER);
     var first = FIRST_SEED.orElse(1L);
     for (var seed = first; seed < first + 5; seed++) {
-      assertThat(runner.run(Mutants.SLOWER_LEADER.story(), seed)).as("seed %s", seed).isNull();
+      assertThat(runner.run(Mutants.SLOWER_LEADER.scenario(), seed)).as("seed %s", seed).isNull();
     }
   }
 
@@ -119,7 +120,7 @@ class MutantTest {
         "| %s | %s | %s | %s | %d | %.2f |",
         mutant.name(),
         mutant.brokenRule(),
-        mutant.story(),
+        mutant.scenario(),
         summary,
         seed,
         seconds);

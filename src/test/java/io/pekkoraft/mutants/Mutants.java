@@ -6,10 +6,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The list of all mutants: deliberate mistakes in the source, which stories must reveal. */
+/** The list of all mutants: deliberate mistakes in the source, which scenarios must reveal. */
 final class Mutants {
-  /** The unchanged source, with which no story may fail. */
-  static final Mutant NONE = mutant("none", "nothing", Story.CHAOS);
+  /** The unchanged source, with which no scenario may fail. */
+  static final Mutant NONE = mutant("none", "nothing", Scenario.CHAOS);
 
   /**
    * Makes a leader probe from the match index after each rejection. This is correct (§5.3), but
@@ -24,7 +24,7 @@ final class Mutants {
 
   /** A correct variant of the leader, which must not be caught. */
   static final Mutant SLOWER_LEADER =
-      mutant("a slower leader", "nothing", Story.CONFLICTING_TAIL, PROBE_FROM_MATCH);
+      mutant("a slower leader", "nothing", Scenario.CONFLICTING_TAIL, PROBE_FROM_MATCH);
 
   private Mutants() {}
 

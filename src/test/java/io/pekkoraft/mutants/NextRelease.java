@@ -16,7 +16,7 @@ public final class NextRelease {
   /** Each event of the new format contains this text. */
   private static final String HEADER = "an event of the next release";
 
-  private static final String EVENTS = "internal/store/schema/Events.java";
+  private static final String EVENTS = "internal/store/schema/EventRules.java";
 
   private static final List<Mutant.Edit> EDITS =
       List.of(

@@ -31,27 +31,27 @@ final class NotificationMutants {
         mutant(
             "notifications: a full buffer forgets that it has discarded values",
             ONCE,
-            Story.SUBSCRIBERS,
+            Scenario.SUBSCRIBERS,
             edit(BUFFER, "lastDiscarded = LogIndex.of(oldest.index());", "")),
         mutant(
             "notifications: a page repeats the subscriber's last values",
             ONCE,
-            Story.SUBSCRIBERS,
+            Scenario.SUBSCRIBERS,
             edit(BUFFER, "found >= 0 ? found + 1", "found >= 0 ? found")),
         mutant(
             "notifications: values count before their entry is applied",
             ONCE,
-            Story.PUBLISHING,
+            Scenario.PUBLISHING,
             edit(APPLIER, "publishing = values;", "values.ifPresent(notifications::add);")),
         mutant(
             "notifications: an installed snapshot makes no gap",
             ONCE,
-            Story.SNAPSHOT_UNDER_SUBSCRIBER,
+            Scenario.SNAPSHOT_UNDER_SUBSCRIBER,
             edit(APPLIER, "notifications.restore(runtime.lastPublished());", "")),
         mutant(
             "notifications: each snapshot makes a gap",
             GOES_ON,
-            Story.SUBSCRIBER_AND_RESTARTS,
+            Scenario.SUBSCRIBER_AND_RESTARTS,
             edit(
                 APPLIER,
                 "notifications.restore(runtime.lastPublished());",
@@ -59,12 +59,12 @@ final class NotificationMutants {
         mutant(
             "notifications: a peer serves the subscriber of another group",
             ONCE,
-            Story.SUBSCRIBER_OF_OTHER_GROUP,
+            Scenario.SUBSCRIBER_OF_OTHER_GROUP,
             edit(POLLS, "!poll.groupId().equals(state.groupId())", "false")),
         mutant(
             "notifications: a peer that is cut off keeps its subscribers",
             GOES_ON,
-            Story.SUBSCRIBER_AT_OLD_LEADER,
+            Scenario.SUBSCRIBER_AT_OLD_LEADER,
             edit(POLLS, "leader.isPresent() && canApply()", "canApply()")));
   }
 
@@ -73,7 +73,7 @@ final class NotificationMutants {
         mutant(
             "notifications: a subscriber takes a late reply for the current one",
             ONCE,
-            Story.LATE_PAGE,
+            Scenario.LATE_PAGE,
             edit(
                 SUBSCRIBER,
                 "reply.attempt() == attempt ? onReply(reply) : this",
@@ -81,12 +81,12 @@ final class NotificationMutants {
         mutant(
             "notifications: a resuming subscriber begins at the group's current index",
             ONCE,
-            Story.SUBSCRIBERS,
+            Scenario.SUBSCRIBERS,
             edit(SUBSCRIBER, "start.after().orElse(result.index())", "result.index()")),
         mutant(
             "notifications: a subscription from now on begins at any peer's index",
             ONCE,
-            Story.SUBSCRIBER_AND_REPLAY,
+            Scenario.SUBSCRIBER_AND_REPLAY,
             edit(
                 SUBSCRIBER,
                 ".orElseGet(ReadConsistency::linearizable)",
@@ -94,12 +94,12 @@ final class NotificationMutants {
         mutant(
             "notifications: one peer's gap fails the subscriber",
             GOES_ON,
-            Story.VALUES_ON_ONE_PEER,
+            Scenario.VALUES_ON_ONE_PEER,
             edit(SUBSCRIBER, "search.orElseThrow().isHopeless(peers)", "true")),
         mutant(
             "notifications: a subscriber stays with a follower",
             "own: a subscriber gets values without a heartbeat's delay",
-            Story.SUBSCRIBER_AT_LEADER,
+            Scenario.SUBSCRIBER_AT_LEADER,
             edit(
                 "internal/core/group/client/PeerChoice.java",
                 "leader.filter(isTrusted)",
@@ -111,17 +111,17 @@ final class NotificationMutants {
         mutant(
             "the leader's actor starts before the log is applied",
             LEADS,
-            Story.JOB_AFTER_REPLAY,
+            Scenario.JOB_AFTER_REPLAY,
             edit(READINESS, "&& applier.lastApplied().isAtLeast(firstOwnIndex)", "")),
         mutant(
             "the leader's actor goes on after a step-down",
             LEADS,
-            Story.JOB_WITHOUT_QUORUM,
+            Scenario.JOB_WITHOUT_QUORUM,
             edit(READINESS, "public void onRoleEnd() { end(); }", "public void onRoleEnd() {}")),
         mutant(
             "the leader's actor goes on while its peer can't apply",
             LEADS,
-            Story.JOB_WITH_FAILED_ENTRY,
+            Scenario.JOB_WITH_FAILED_ENTRY,
             edit(READINESS, "applier.failedEntry().isPresent()", "false")));
   }
 }

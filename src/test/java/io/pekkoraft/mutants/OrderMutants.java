@@ -11,7 +11,7 @@ final class OrderMutants {
   private static final String CAUSE = "own: an effect follows its cause";
   private static final String WATERMARK = "internal/store/writer/Watermark.java";
   private static final String SKIPS_NOTHING = "own: a reader skips nothing";
-  private static final String CURSOR = "internal/store/reader/Cursor.java";
+  private static final String CURSOR = "internal/store/reader/FeedCursor.java";
   private static final String PAGES = "internal/store/schema/SubscribedPages.java";
   private static final String MATCHER = "internal/store/writer/SubscriptionMatcher.java";
 
@@ -22,18 +22,18 @@ final class OrderMutants {
         mutant(
             "a watermark passes an uncommitted write",
             PROMISE,
-            Story.SKEWED_CLOCKS,
+            Scenario.SKEWED_CLOCKS,
             edit(WATERMARK, "uncommitted.getFirst()", "clock.now()")),
         mutant(
                 "a deposed writer promises a watermark above its ceiling",
                 PROMISE,
-                Story.SKEWED_CLOCKS,
+                Scenario.SKEWED_CLOCKS,
                 edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept"))
             .withFirstSeed(2),
         mutant(
             "the next writer begins below the ceiling of the watermarks",
             PROMISE,
-            Story.WATERMARK,
+            Scenario.WATERMARK,
             edit(
                 WATERMARK,
                 "clock.observe(Math.max(lastCommitted, ceiling));",
@@ -41,72 +41,72 @@ final class OrderMutants {
         mutant(
             "a watermark does not advance the clock",
             PROMISE,
-            Story.WATERMARK,
+            Scenario.WATERMARK,
             edit(WATERMARK, "clock.observe(promised);", "")),
         mutant(
             "the next writer does not wait for the ceiling of the watermarks",
             CAUSE,
-            Story.WATERMARK,
+            Scenario.WATERMARK,
             edit(WATERMARK, "clock.microsUntil(handover.ceiling())", "0")),
         mutant(
             "a current reader skips to the watermark before it knows its end",
             "own: a reader skips nothing",
-            Story.READERS,
-            edit("internal/store/reader/Cursor.java", "readTo < changedTo", "isBehind()")),
+            Scenario.READERS,
+            edit("internal/store/reader/FeedCursor.java", "readTo < changedTo", "isBehind()")),
         mutant(
             "a reader takes a page although it has dropped the entries before it",
             "own: a reader skips nothing",
-            Story.READERS,
-            edit("internal/store/reader/Cursor.java", "readTo < request.after()", "false")),
+            Scenario.READERS,
+            edit("internal/store/reader/FeedCursor.java", "readTo < request.after()", "false")),
         mutant(
             "the page in the reply to a watch reaches beyond the committed writes",
             SKIPS_NOTHING,
-            Story.SUBSCRIPTIONS,
+            Scenario.SUBSCRIPTIONS,
             edit(PAGES, "upTo(progress.lastOffset())", "upTo(Long.MAX_VALUE)")),
         mutant(
             "the page in the reply to a watch hides a gap",
             "own: a projection learns of each gap",
-            Story.LIVE_QUERIES,
+            Scenario.LIVE_QUERIES,
             edit(PAGES, ".filter(page -> !page.hasGap())", "")),
         mutant(
             "the page in the reply to a watch ignores a deletion",
             "own: only a projection sees a deleted event",
-            Story.LIVE_QUERIES,
+            Scenario.LIVE_QUERIES,
             edit(CURSOR, "after, maxBytes, reader.isForProjection()", "after, maxBytes, true")),
         mutant(
             "a watch that times out overlooks the latest commit",
             SKIPS_NOTHING,
-            Story.SUBSCRIPTIONS,
+            Scenario.SUBSCRIPTIONS,
             edit(MATCHER, "examineNewWrites(); // A write", "// A write")),
         mutant(
             "a writer reports a feed as unchanged although it has forgotten writes",
             SKIPS_NOTHING,
-            Story.SUBSCRIPTIONS,
+            Scenario.SUBSCRIPTIONS,
             edit(MATCHER, "hasMissedWrite ? List.of() : updates", "updates")),
         mutant(
             "a reader takes the page of a watch although it lacks the entries before it",
             SKIPS_NOTHING,
-            Story.LIVE_QUERIES,
+            Scenario.LIVE_QUERIES,
             edit(CURSOR, "skipsNothing = after <= readTo", "skipsNothing = true")),
         mutant(
             "a reader takes the page of a watch although it has fetched these entries",
             "own: a reader repeats nothing",
-            Story.CONCURRENT_FETCH,
+            Scenario.CONCURRENT_FETCH,
             edit(CURSOR, "first > readTo && !isFetching", "true")),
         mutant(
             "a reader takes the page of a watch although it knows of later writes",
             "own: only a projection sees a deleted event",
-            Story.LIVE_QUERIES,
+            Scenario.LIVE_QUERIES,
             edit(CURSOR, "isRecent = page.end() >= changedTo", "isRecent = true")),
         mutant(
             "a reader takes the page of a watch from another history",
             SKIPS_NOTHING,
-            Story.LIVE_QUERIES,
+            Scenario.LIVE_QUERIES,
             edit(CURSOR, "isSameHistory = lastDelivered <= after", "isSameHistory = true")),
         mutant(
             "a new query waits for a watch that does not name it",
             "own: a live query gets an event at once",
-            Story.LIVE_QUERIES,
+            Scenario.LIVE_QUERIES,
             edit(
                 "internal/store/reader/GroupWatch.java",
                 "subscribing.isSelective() && !isSuperseded",
@@ -114,7 +114,7 @@ final class OrderMutants {
         mutant(
             "messages do not carry the logical clock",
             CAUSE,
-            Story.SKEWED_CLOCKS,
+            Scenario.SKEWED_CLOCKS,
             edit("internal/core/transport/node/ClockedCalls.java", "node.clock().latest()", "0")));
   }
 }

@@ -29,7 +29,7 @@ final class PluginMutants {
         mutant(
             "plugin: a failed write is acknowledged",
             DURABLE,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
                 WRITE,
                 "} else { result.completeExceptionally(failure);",
@@ -37,7 +37,7 @@ final class PluginMutants {
         mutant(
             "plugin: a write is rejected although its outcome is a failure",
             DURABLE,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
                 WRITE,
                 "{ end(failure); }",
@@ -45,21 +45,21 @@ final class PluginMutants {
         mutant(
             "plugin: a rejected event is acknowledged",
             DURABLE,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
                 "internal/core/common/pekko/DirectJournal.java", "rejection.isPresent()", "false")),
         mutant(
             "plugin: a write whose reply was lost conflicts with itself",
             NO_FAILURE,
-            Story.LOST_REPLIES,
+            Scenario.LOST_REPLIES,
             edit(
-                "internal/store/schema/Events.java",
+                "internal/store/schema/EventRules.java",
                 "!request.events().stream().allMatch(isStored)",
                 "true")),
         mutant(
             "plugin: the gap of a rejected event is forgotten",
             NO_FAILURE,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
                 WRITE,
                 "store.gaps().storedAt(id, writer, writes.get(0).lowestSequenceNr() - 1)",
@@ -67,7 +67,7 @@ final class PluginMutants {
         mutant(
             "plugin: a recovery does not wait for the write of its predecessor",
             NO_FAILURE,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
                 JOURNAL,
                 "order.run(id, new JournalWrite(store, id, writes)::start)",
@@ -75,12 +75,12 @@ final class PluginMutants {
         mutant(
             "plugin: a write keeps the events that were read before it",
             NO_FAILURE,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(WRITE, "store.prefetch().discard(id);", "")),
         mutant(
             "plugin: a replay ends after its first page",
             RECOVERY,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
                 "internal/store/plugin/journal/PagedReplay.java",
                 "!page.hasMore() || left == 0",
@@ -88,17 +88,17 @@ final class PluginMutants {
         mutant(
             "plugin: a deletion takes all events",
             RECOVERY,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(JOURNAL, "Math.min(toSequenceNr, highest)", "highest")),
         mutant(
             "plugin: a deletion of snapshots takes the newest too",
             RECOVERY,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(SNAPSHOTS, "bounded(criteria, max)", "SnapshotCriteria.ALL")),
         mutant(
             "plugin: a deleted state forgets its revision",
             RECOVERY,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
                 STATES,
                 "state.map(StateRecord::revision)",
@@ -106,7 +106,7 @@ final class PluginMutants {
         mutant(
             "plugin: two writes of a state have the same id",
             DURABLE,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
                 STATES,
                 "writer << Integer.SIZE | Integer.toUnsignedLong(writes.incrementAndGet())",
@@ -114,20 +114,20 @@ final class PluginMutants {
         mutant(
             "plugin: a query ignores its namespace",
             QUERY,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(
-                "internal/store/plugin/query/Feeds.java",
+                "internal/store/plugin/query/FeedSources.java",
                 "store.namespace().qualify(local.name())",
                 "local.name()")),
         mutant(
             "plugin: a query repeats the event at its offset",
             QUERY,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(ENTRIES, "Math.max(0, sequence.value())", "Math.max(0, sequence.value() - 1)")),
         mutant(
             "plugin: a current query misses the states that change meanwhile",
             QUERY,
-            Story.ACTORS,
+            Scenario.ACTORS,
             edit(ENTRIES, "query.firstFeed().isOfStates() && !query.isLive()", "false")));
   }
 }

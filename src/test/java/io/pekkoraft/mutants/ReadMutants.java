@@ -14,7 +14,7 @@ final class ReadMutants {
         mutant(
             "a leader answers a read before a quorum has confirmed its leadership",
             "thesis §6.4",
-            Story.ISOLATED_READ,
+            Scenario.ISOLATED_READ,
             edit(
                 "internal/core/raft/role/Leader.java",
                 "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
@@ -23,7 +23,7 @@ final class ReadMutants {
         mutant(
                 "a leader answers a read before an entry of its own term is committed",
                 "thesis §6.4",
-                Story.READS,
+                Scenario.READS,
                 edit(
                     "internal/core/raft/leader/LeaderReads.java",
                     "state.log().committed().max(firstOwnIndex)",
@@ -32,7 +32,7 @@ final class ReadMutants {
         mutant(
             "a reply to an earlier heartbeat round confirms a later read",
             "thesis §6.4",
-            Story.LATE_REPLIES,
+            Scenario.LATE_REPLIES,
             edit(
                 "internal/core/raft/rules/read/ReadIndex.java",
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
@@ -40,7 +40,7 @@ final class ReadMutants {
         mutant(
             "a follower accepts the reply to an older ReadIndex request",
             "thesis §6.4",
-            Story.DUPLICATE_REPLIES,
+            Scenario.DUPLICATE_REPLIES,
             edit(
                 "internal/core/raft/follower/FollowerReads.java",
                 "if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {",
@@ -52,7 +52,7 @@ final class ReadMutants {
         mutant(
                 "a follower answers a read without asking the leader for the read index",
                 "thesis §6.4",
-                Story.READS,
+                Scenario.READS,
                 edit(
                     "internal/core/raft/role/Role.java",
                     "if (peer.readReplies().isFreshEnough(request.consistency())) {",
@@ -62,15 +62,15 @@ final class ReadMutants {
         mutant(
             "a peer without a leader answers a stale read whatever the age of its state",
             "thesis §6.4",
-            Story.READS_WITHOUT_LEADER,
+            Scenario.READS_WITHOUT_LEADER,
             edit(
-                "internal/core/raft/rules/read/Freshness.java",
+                "internal/core/raft/rules/read/ReadFreshness.java",
                 "isWithin(reached, stale.maxStaleness(), now);",
                 "reached != null;")),
         mutant(
                 "a lease starts 50 ms after its heartbeat round begins",
                 "thesis §6.4.1",
-                Story.LEASE,
+                Scenario.LEASE,
                 edit(
                     "internal/core/raft/rules/replication/HeartbeatRounds.java",
                     "confirmedRoundStart = roundStart.getValue();",
@@ -79,7 +79,7 @@ final class ReadMutants {
         mutant(
                 "a follower grants a vote while its leader may still hold a lease",
                 "thesis §6.4.1",
-                Story.RENEWED_LEASE,
+                Scenario.RENEWED_LEASE,
                 edit(
                     "internal/core/raft/role/Role.java",
                     "&& mayHaveActiveLeader() && !request.transfer();",
@@ -88,7 +88,7 @@ final class ReadMutants {
         mutant(
             "a lease continues after the leader has started a transfer",
             "thesis §6.4.1",
-            Story.LEASE_DURING_TRANSFER,
+            Scenario.LEASE_DURING_TRANSFER,
             edit("internal/core/raft/leader/LeaderReads.java", "&& !successorMayTakeOver", "")));
   }
 }

@@ -19,7 +19,7 @@ final class RecoveryMutants {
   private static final String GROUP_CHECK = PLACEMENT + "node/RecoveredGroupCheck.java";
   private static final String LAST_WRITE = "internal/store/writer/LastCommittedWrite.java";
   private static final String CLEANUP = "internal/ops/repair/CleanupRun.java";
-  private static final String CALL = "internal/store/client/Call.java";
+  private static final String CALL = "internal/store/client/StoreRequest.java";
   private static final String SCHEMA = "internal/store/schema/";
 
   private RecoveryMutants() {}
@@ -33,12 +33,12 @@ final class RecoveryMutants {
         mutant(
             "a recovery goes on although a node that was not named does not answer",
             ONE_HISTORY,
-            Story.OUTDATED_RECOVERY_PLAN,
+            Scenario.OUTDATED_RECOVERY_PLAN,
             edit(OPERATIONS, "if (!unnamed.isEmpty()) {", "if (lost.addAll(unnamed) && false) {")),
         mutant(
             "a data directory that a recovery has given up is used again",
             ONE_HISTORY,
-            Story.LOST_NODES_RETURN,
+            Scenario.LOST_NODES_RETURN,
             edit(
                 PLACEMENT + "gossip/DataDirCheck.java",
                 "known.isAbandoned(dataDir.id())",
@@ -46,12 +46,12 @@ final class RecoveryMutants {
         mutant(
             "a recovery accepts an outdated plan",
             ANNOUNCED,
-            Story.OUTDATED_RECOVERY_PLAN,
+            Scenario.OUTDATED_RECOVERY_PLAN,
             edit(OPERATIONS, "!plan.id().equals(planId)", "false")),
         mutant(
             "a recovery plan promises a later log position than the replica has",
             ANNOUNCED,
-            Story.LAGGING_SURVIVOR,
+            Scenario.LAGGING_SURVIVOR,
             edit(
                 OPERATIONS,
                 "new LogPosition(replica.lastTerm(), replica.lastIndex())",
@@ -59,7 +59,7 @@ final class RecoveryMutants {
         mutant(
             "a recovery plan promises a later time than the replica has",
             ANNOUNCED,
-            Story.LAGGING_SURVIVOR,
+            Scenario.LAGGING_SURVIVOR,
             edit(
                 PLACEMENT + "LastWrites.java",
                 "Instant::ofEpochMilli",
@@ -67,12 +67,12 @@ final class RecoveryMutants {
         mutant(
             "a recovery plan shows the time of an uncommitted write",
             ANNOUNCED,
-            Story.DEPOSED_SURVIVOR,
+            Scenario.DEPOSED_SURVIVOR,
             edit(LAST_WRITE, "details.status().commitIndex()", "details.status().lastIndex()")),
         mutant(
             "a recovery plan takes a batch for committed that may still have been in flight",
             ANNOUNCED,
-            Story.COMMITTED_BATCHES,
+            Scenario.COMMITTED_BATCHES,
             edit(
                 LAST_WRITE,
                 ">= BatchPipeline.MAX_IN_FLIGHT",
@@ -80,12 +80,12 @@ final class RecoveryMutants {
         mutant(
             "a recovery plan shows no recent time after the replica has restarted",
             ANNOUNCED,
-            Story.DEPOSED_SURVIVOR,
+            Scenario.DEPOSED_SURVIVOR,
             edit(LAST_WRITE, ">= BatchPipeline.MAX_IN_FLIGHT", ">= Long.MAX_VALUE")),
         mutant(
             "a recovery continues from the replica with the oldest data",
             ANNOUNCED,
-            Story.UNEQUAL_SURVIVORS,
+            Scenario.UNEQUAL_SURVIVORS,
             edit(
                 PLACEMENT + "plan/QuorumRecovery.java",
                 ".orElseThrow(), BY_DATA))",
@@ -93,12 +93,12 @@ final class RecoveryMutants {
         mutant(
             "a second recovery overlooks the replicas that the first one has stopped",
             SERVICE,
-            Story.FOUNDER_IS_LOST,
+            Scenario.FOUNDER_IS_LOST,
             edit(OPERATIONS, "lost.contains(generation.getValue().founder())", "false")),
         mutant(
             "empty seed nodes create a second store although a remaining node contacts them",
             SERVICE,
-            Story.ALL_SEEDS_ARE_EMPTIED,
+            Scenario.ALL_SEEDS_ARE_EMPTIED,
             edit(
                 PLACEMENT + "node/PlacementActor.java",
                 "gossip.storingStranger().isPresent()",
@@ -106,7 +106,7 @@ final class RecoveryMutants {
         mutant(
             "a recovered machine group uses the indexes of its lost entries again",
             RISING,
-            Story.LAGGING_SURVIVOR,
+            Scenario.LAGGING_SURVIVOR,
             edit(
                 "internal/core/group/NewGroup.java",
                 "NewStart.after(journal.highestNumber(), nowMillis)",
@@ -114,12 +114,12 @@ final class RecoveryMutants {
         mutant(
             "the empty replica of a move waits for a leader that its group can't elect",
             SERVICE,
-            Story.MOVE_WITHOUT_QUORUM,
+            Scenario.MOVE_WITHOUT_QUORUM,
             edit(GROUP_CHECK, "isMoveTarget && mayErase", "false && mayErase")),
         mutant(
             "the restarted target of a move takes its stored identity for an outdated replica",
             SERVICE,
-            Story.RESTARTED_MOVE_TARGET,
+            Scenario.RESTARTED_MOVE_TARGET,
             edit(
                 GROUP_CHECK,
                 "identity.filter(PeerIdentity::hasGroup).isEmpty() || generation.founder() == 0",
@@ -127,12 +127,12 @@ final class RecoveryMutants {
         mutant(
             "the target of a move keeps an outdated replica after the group has completed a move",
             SERVICE,
-            Story.JOURNAL_OF_MOVE_TARGET,
+            Scenario.JOURNAL_OF_MOVE_TARGET,
             edit(GROUP_CHECK, " || generation.founder() == 0", "")),
         mutant(
             "a second recovery may continue from a peer that has never joined a group",
             SERVICE,
-            Story.OUTDATED_REPLICAS,
+            Scenario.OUTDATED_REPLICAS,
             edit(PLACEMENT + "OutdatedReplicas.java", "it.hasGroup() && ", "")));
   }
 
@@ -141,52 +141,52 @@ final class RecoveryMutants {
         mutant(
             "a cleanup deletes an entity that was written after its preview",
             EXACT,
-            Story.WRITTEN_AFTER_PREVIEW,
+            Scenario.WRITTEN_AFTER_PREVIEW,
             edit(CLEANUP, "entity.version().equals(versions.get(id))", "true")),
         mutant(
             "a cleanup deletes a durable state that was saved after its last check",
             EXACT,
-            Story.WRITTEN_AFTER_PREVIEW,
+            Scenario.WRITTEN_AFTER_PREVIEW,
             edit(CLEANUP, "Optional.of(entity.version())", "Optional.empty()")),
         mutant(
             "a deletion whose reply was lost is reported as skipped",
             EXACT,
-            Story.LOST_REPLY_OF_REPAIR,
+            Scenario.LOST_REPLY_OF_REPAIR,
             edit(CALL, "request instanceof EventRequest.Fenced || ", "")),
         mutant(
             "an undeletion whose reply was lost is reported as refused",
             EXACT,
-            Story.LOST_REPLY_OF_REPAIR,
+            Scenario.LOST_REPLY_OF_REPAIR,
             edit(CALL, " || request instanceof EventRequest.Undelete", "")),
         mutant(
             "a cleanup that has deleted some entities is reported to have had no effect",
             EXACT,
-            Story.PARTLY_REJECTED_CLEANUP,
+            Scenario.PARTLY_REJECTED_CLEANUP,
             edit(CLEANUP, "results.size() > 1 || ", "")),
         mutant(
             "a late conflict hides that some snapshots were deleted",
             EXACT,
-            Story.LATE_CONFLICT_OF_CLEANUP,
+            Scenario.LATE_CONFLICT_OF_CLEANUP,
             edit(CLEANUP, "isDone || planned.size() == 1", "true")),
         mutant(
             "a late conflict hides that an entity was deleted before its reset",
             EXACT,
-            Story.LATE_CONFLICT_OF_CLEANUP,
+            Scenario.LATE_CONFLICT_OF_CLEANUP,
             edit(CLEANUP, "failedStage(explainReset(id, failure))", "failedStage(failure)")),
         mutant(
             "a cleanup deletes one event more than its preview says",
             EXACT,
-            Story.NEEDED_SNAPSHOT,
+            Scenario.NEEDED_SNAPSHOT,
             edit(CLEANUP, "lastEvent(entity) + 1,", "lastEvent(entity) + 2,")),
         mutant(
             "a cleanup drops the snapshot that an entity needs to recover",
             EXACT,
-            Story.NEEDED_SNAPSHOT,
-            edit("internal/ops/repair/Consequences.java", "needed < firstEvent", "false")),
+            Scenario.NEEDED_SNAPSHOT,
+            edit("internal/ops/repair/RepairImpact.java", "needed < firstEvent", "false")),
         mutant(
             "a snapshot of the old event is accepted after its replacement",
             EXACT,
-            Story.SNAPSHOT_OF_REPLACED_EVENT,
-            edit(SCHEMA + "Replacement.java", "RepairFence.raise(keys, change);", "")));
+            Scenario.SNAPSHOT_OF_REPLACED_EVENT,
+            edit(SCHEMA + "ReplacementRules.java", "RepairFence.raise(keys, change);", "")));
   }
 }

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /**
  * Mutants that bring back bugs which a search with new seeds has found. The seed that found a bug
  * does something else after any change of the code, so replaying it would prove nothing. Each of
- * these mutants is caught by a unit test or a story that needs no particular seed.
+ * these mutants is caught by a unit test or a scenario that needs no particular seed.
  */
 final class RegressionMutants {
   private static final String PROMPT_COPY = "own: a copy continues soon after a fault has ended";
@@ -20,7 +20,7 @@ final class RegressionMutants {
         mutant(
             "a client opens its next session at once, although the last one served no command",
             "own: clients do not keep ending each other's sessions",
-            Story.UNUSED_SESSION,
+            Scenario.UNUSED_SESSION,
             edit(
                 "internal/core/group/client/ClientSession.java",
                 "requests.addAfter(pauseNanos(), request);",
@@ -28,7 +28,7 @@ final class RegressionMutants {
         mutant(
             "a configuration of a deposed leader overrides the current leader's mismatch report",
             "own: a peer learns that it has lost its disk",
-            Story.MISMATCH_REPORT,
+            Scenario.MISMATCH_REPORT,
             edit(
                 "internal/core/raft/peer/IncarnationCheck.java",
                 "byLeader && mayBeReplaced(ownVersion)",
@@ -36,7 +36,7 @@ final class RegressionMutants {
         mutant(
             "a new peer that knows no configuration takes itself for the only voter",
             "own: lost data is repaired",
-            Story.LOST_SNAPSHOT_OF_NEW_PEER,
+            Scenario.LOST_SNAPSHOT_OF_NEW_PEER,
             edit(
                 "internal/core/raft/role/Recovering.java",
                 ".allVoters().equals(Set.of(setup.id()))",
@@ -44,18 +44,18 @@ final class RegressionMutants {
         mutant(
             "a peer that waits for a snapshot counts as caught up",
             "own: a ready node can help a quorum",
-            Story.AWAITED_SNAPSHOT,
+            Scenario.AWAITED_SNAPSHOT,
             edit("internal/core/raft/role/PeerInspector.java", ".max(ofSnapshot)", "")),
         mutant(
             "the WAL reuses a segment that a crash has left unlisted",
             "own: a crash never makes an intact log unreadable",
-            Story.INTERRUPTED_SEGMENT_STARTS,
+            Scenario.INTERRUPTED_SEGMENT_STARTS,
             edit(
                 "internal/core/raft/wal/SegmentFiles.java", "file.compareTo(newest) > 0", "false")),
         mutant(
             "a node keeps a first placement table that can never be stored",
             "own: the placement group is founded although its first founder fails",
-            Story.TWO_FIRST_TABLES,
+            Scenario.TWO_FIRST_TABLES,
             edit(
                 "internal/cluster/placement/node/PlacementActor.java",
                 "nodes.isFoundingBlocked(table.orElseThrow())",
@@ -63,7 +63,7 @@ final class RegressionMutants {
         mutant(
             "a copy waits for the timeout of a request that a partition has swallowed",
             PROMPT_COPY,
-            Story.COPY_AFTER_PARTITION,
+            Scenario.COPY_AFTER_PARTITION,
             edit(
                 "internal/store/transfer/CheckpointDownload.java",
                 "wasCutOff && awaitsReply()",
@@ -71,7 +71,7 @@ final class RegressionMutants {
         mutant(
             "each lost request restarts a copy's wait for a source that is behind",
             PROMPT_COPY,
-            Story.LOSSY_COPY_SOURCE,
+            Scenario.LOSSY_COPY_SOURCE,
             edit(
                 "internal/store/transfer/CheckpointDownload.java",
                 "on(Event.CAUGHT_UP);",
@@ -79,7 +79,7 @@ final class RegressionMutants {
         mutant(
             "a copy's wait for a silent source begins only after the first timeout",
             PROMPT_COPY,
-            Story.SILENT_COPY_SOURCE,
+            Scenario.SILENT_COPY_SOURCE,
             edit(
                 "internal/store/transfer/CheckpointDownload.java",
                 "isSilent ? ReplyTimeout.MIN.toNanos() : 0",
@@ -87,7 +87,7 @@ final class RegressionMutants {
         mutant(
             "a request to a silent source outlasts the time that a copy waits for that source",
             PROMPT_COPY,
-            Story.SILENT_COPY_SOURCE,
+            Scenario.SILENT_COPY_SOURCE,
             edit(
                 "internal/store/transfer/CheckpointDownload.java",
                 "remaining.plus(DownloadTimeout.RETRY_INTERVAL)",
@@ -95,12 +95,12 @@ final class RegressionMutants {
         mutant(
             "the turn of a stalled copy passes to another copy from the same source",
             PROMPT_COPY,
-            Story.TURN_OF_OTHER_SOURCE,
-            edit("internal/store/transfer/Copies.java", "copy.isStalled()", "false")),
+            Scenario.TURN_OF_OTHER_SOURCE,
+            edit("internal/store/transfer/ReplicaCopyQueue.java", "copy.isStalled()", "false")),
         mutant(
             "each lost request doubles the timeout of a copy",
             PROMPT_COPY,
-            Story.COPY_TIMEOUTS,
+            Scenario.COPY_TIMEOUTS,
             edit(
                 "internal/store/transfer/ReplyTimeout.java",
                 "return clock.orTimeout(measured.copy(), timeout);",
@@ -110,20 +110,20 @@ final class RegressionMutants {
         mutant(
             "the reads of one persistence id are confirmed one after the other",
             "own: reads do not pile up behind a slow leader",
-            Story.WRITER,
+            Scenario.WRITER,
             edit("internal/store/writer/ReadConfirmations.java", "jobs.releaseId(job);", "")),
         mutant(
             "a new live query reads its first page from a deposed leader",
             "own: only a projection sees a deleted event",
-            Story.READERS,
+            Scenario.READERS,
             edit(
-                "internal/store/reader/Cursor.java",
+                "internal/store/reader/FeedCursor.java",
                 "this.mayReadStale = !reader.isForProjection() ||",
                 "this.mayReadStale =")),
         mutant(
             "a wait succeeds although its event was swept before the view read it",
             "own: a read that has waited sees its write",
-            Story.VIEW_WAITS,
+            Scenario.VIEW_WAITS,
             edit(
                 "internal/projection/view/ViewWait.java",
                 "!now.hasSweptEvents() &&",
@@ -131,16 +131,16 @@ final class RegressionMutants {
         mutant(
             "slices count as new if their former owner has not committed",
             "own: a change of the number of instances needs no operator",
-            Story.VIEW_WAITS,
+            Scenario.VIEW_WAITS,
             edit(
-                "internal/projection/view/Gaps.java",
+                "internal/projection/view/GapDetector.java",
                 "state.instances().stream().anyMatch(it ->"
                     + " it.ownership().feeds().contains(position.feed()))",
                 "position.processedTo() > 0")),
         mutant(
             "a segment that ends before another group's atomic write counts as complete",
             "own: a trusted instant restores the writes before it",
-            Story.OVERLAPPING_WRITES,
+            Scenario.OVERLAPPING_WRITES,
             edit(
                 "internal/recovery/archive/SegmentBuilder.java",
                 "write.last() > segment.to() && write.last() <= target",
@@ -148,7 +148,7 @@ final class RegressionMutants {
         mutant(
             "a stale listing of a deleted archive counts as damage of the next archive",
             "own: an offered instant stays for its retention",
-            Story.ARCHIVE_LOCATION,
+            Scenario.ARCHIVE_LOCATION,
             edit(
                 "internal/recovery/archive/NewestSegment.java",
                 "isOnlyListed(it.getKey(), it.getValue(), archive)",

@@ -11,7 +11,7 @@ final class RegroupingMutants {
   private static final String ONE_ORDER = "own: readers see one order across a regrouping";
   private static final String DIVISION = "internal/store/schema/Regrouping.java";
   private static final String REWRITE = "internal/recovery/backup/GroupRewrite.java";
-  private static final String OPENING = "internal/store/schema/Opening.java";
+  private static final String OPENING = "internal/store/schema/RegroupedGroupSetup.java";
 
   private RegroupingMutants() {}
 
@@ -20,32 +20,32 @@ final class RegroupingMutants {
         mutant(
             "regrouping empties a new group for each old one",
             SAME_DATA,
-            Story.GROUP_REWRITE,
+            Scenario.GROUP_REWRITE,
             edit(REWRITE, "regrouping.sourcesOf(group).get(0) == source", "true")),
         mutant(
             "regrouping does not flush what it has set aside",
             ONE_ORDER,
-            Story.GROUP_REWRITE,
+            Scenario.GROUP_REWRITE,
             edit(REWRITE, "staged.flush();", "")),
         mutant(
             "regrouping omits deletions",
             SAME_DATA,
-            Story.REGROUPING,
+            Scenario.REGROUPING,
             edit(DIVISION, "part -> part.delete(key)", "part -> {}")),
         mutant(
             "regrouping forgets the fenced nodes",
             SAME_DATA,
-            Story.REGROUPING,
+            Scenario.REGROUPING,
             edit(OPENING, "fenced = fenced.with(source.fenced);", "")),
         mutant(
             "regrouping forgets the last offset",
             ONE_ORDER,
-            Story.REGROUPING,
+            Scenario.REGROUPING,
             edit(OPENING, "putLastOffset(changes, end)", "putLastOffset(changes, 0)")),
         mutant(
             "regrouping forgets the promised watermarks",
             ONE_ORDER,
-            Story.REGROUPING,
+            Scenario.REGROUPING,
             edit(OPENING, "highest(it -> it.ceiling)", "0")));
   }
 }

@@ -10,12 +10,12 @@ final class ReleaseMutants {
   private static final String KEPT = "own: an older release drops nothing that a newer has written";
   private static final String SWITCH = "own: after a rebuild, a reader never sees less than before";
   private static final String SWEPT = "own: exactly the generations that have ended are deleted";
-  private static final String COMMITS = "internal/projection/rules/Commits.java";
+  private static final String COMMITS = "internal/projection/rules/CommitRules.java";
   private static final String REGISTRATION = "internal/projection/rules/RegistrationRules.java";
   private static final String RULES = "internal/projection/rules/ProjectionRules.java";
-  private static final String GENERATIONS = "internal/projection/rules/Generations.java";
+  private static final String BUILD_RULES = "internal/projection/rules/BuildRules.java";
   private static final String REBUILD_RULES = "internal/projection/state/RebuildRules.java";
-  private static final String SWITCHOVER = "internal/projection/view/Switchover.java";
+  private static final String SWITCHOVER = "internal/projection/view/RebuildSwitchover.java";
 
   private ReleaseMutants() {}
 
@@ -24,95 +24,95 @@ final class ReleaseMutants {
         mutant(
             "release: an older release overwrites the row of a newer one",
             KEPT,
-            Story.GENERATIONS,
+            Scenario.BUILD_RULES,
             edit(COMMITS, "highestVersion > version", "false")),
         mutant(
             "release: the only writer does not look at the version of a row",
             KEPT,
-            Story.GENERATIONS,
+            Scenario.BUILD_RULES,
             edit(COMMITS, "view.newest().version() > transaction.version()", "false")),
         mutant(
             "release: rows with other fields keep their version",
             KEPT,
-            Story.GENERATIONS,
+            Scenario.BUILD_RULES,
             edit(REGISTRATION, "!own.equals(newest)", "false")),
         mutant(
             "release: the start of an older release lowers the view's version",
             KEPT,
-            Story.GENERATIONS,
+            Scenario.BUILD_RULES,
             edit(REGISTRATION, "own.version() > newest.version() ? own : newest", "own")),
         mutant(
             "release: a late rollback unprotects a later release",
             KEPT,
-            Story.GENERATIONS,
+            Scenario.BUILD_RULES,
             edit(REGISTRATION, "view.newest().version() > request.version()", "false")),
         mutant(
             "rebuild: a frozen generation takes commits",
             SWITCH,
-            Story.GENERATIONS,
-            edit(RULES, "generation.header().isFrozen() && !commit.offsets().isEmpty()", "false")),
+            Scenario.BUILD_RULES,
+            edit(RULES, "build.header().isFrozen() && !commit.offsets().isEmpty()", "false")),
         mutant(
             "rebuild: the readers switch although the old generation is not frozen",
             SWITCH,
-            Story.GENERATIONS,
-            edit(GENERATIONS, "header.isFrozen() ? switched", "true ? switched")),
+            Scenario.BUILD_RULES,
+            edit(BUILD_RULES, "header.isFrozen() ? switched", "true ? switched")),
         mutant(
             "rebuild: the readers switch without a look at the backlog after the freeze",
             SWITCH,
-            Story.SWITCHOVER,
+            Scenario.SWITCHOVER,
             edit(SWITCHOVER, "hasCaughtUp ? take", "true ? take")),
         mutant(
             "rebuild: a check from an earlier freeze switches the readers",
             SWITCH,
-            Story.SWITCHOVER,
-            edit(GENERATIONS, "request.thaws() == header.rebuild().thaws()", "true")),
+            Scenario.SWITCHOVER,
+            edit(BUILD_RULES, "request.thaws() == header.rebuild().thaws()", "true")),
         mutant(
             "rebuild: the old rows stay frozen although the rebuild does not catch up",
             "own: work beside the events never stops the events",
-            Story.SWITCHOVER,
+            Scenario.SWITCHOVER,
             edit(SWITCHOVER, "!RebuildRules.canRunBesideRebuild(frozen)", "true")),
         mutant(
             "rebuild: the old rows of a view of Kafka are thawed",
             SWITCH,
-            Story.SWITCHOVER,
+            Scenario.SWITCHOVER,
             edit(SWITCHOVER, "!RebuildRules.canRunBesideRebuild(frozen)", "false")),
         mutant(
             "rebuild: the readers switch although the rebuild waits for something",
             SWITCH,
-            Story.SWITCHOVER,
+            Scenario.SWITCHOVER,
             edit(SWITCHOVER, "RebuildRules.obstacle(state).isEmpty()", "true")),
         mutant(
             "rebuild: its target moves on with the source",
             "own: a rebuild ends under load",
-            Story.SWITCHOVER,
+            Scenario.SWITCHOVER,
             edit(SWITCHOVER, "upTo == SourceBacklog.NOW ? backlog.end() : upTo", "upTo")),
         mutant(
             "rebuild: a tag whose instance has not started is not waited for",
             SWITCH,
-            Story.REBUILD_RULES,
+            Scenario.REBUILD_RULES,
             edit(REBUILD_RULES, "!unreadParts(served).isEmpty()", "false")),
         mutant(
             "rebuild: slices that no instance reads are not waited for",
             SWITCH,
-            Story.REBUILD_RULES,
+            Scenario.REBUILD_RULES,
             edit(REBUILD_RULES, "it.instance().isEmpty()", "false")),
         mutant(
             "rebuild: an index that is still being filled is not waited for",
             SWITCH,
-            Story.REBUILD_RULES,
+            Scenario.REBUILD_RULES,
             edit(REBUILD_RULES, "!own.usable().contains(id)", "false")),
         mutant(
             "rebuild: the number of a cancelled generation is used again",
             SWEPT,
-            Story.GENERATIONS,
+            Scenario.BUILD_RULES,
             edit(
                 "internal/projection/state/ProjectionState.java",
-                "Math.max(generation, rebuild.generation()) + 1",
-                "generation + 1")),
+                "Math.max(buildNumber, rebuild.buildNumber()) + 1",
+                "buildNumber + 1")),
         mutant(
             "rebuild: a cancelled generation is not swept",
             SWEPT,
-            Story.GENERATIONS,
-            edit(GENERATIONS, "if (!garbage.hasMore())", "if (false)")));
+            Scenario.BUILD_RULES,
+            edit(BUILD_RULES, "if (!garbage.hasMore())", "if (false)")));
   }
 }

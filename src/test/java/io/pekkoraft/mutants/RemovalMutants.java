@@ -13,7 +13,7 @@ final class RemovalMutants {
   private static final String PARTIAL = "own: no reader gets a view with a rejected instance";
   private static final String ERASED =
       "own: after an erasure, no table has a row that the handler would have deleted";
-  private static final String GAPS = "internal/projection/view/Gaps.java";
+  private static final String GAPS = "internal/projection/view/GapDetector.java";
   private static final String REJECTIONS = "internal/projection/rules/RejectionRules.java";
   private static final String ROWS = "internal/ops/erasure/RemainingRows.java";
 
@@ -24,12 +24,12 @@ final class RemovalMutants {
         mutant(
             "removal: a new view gets the events that wait for another",
             WHOLE,
-            Story.REMOVALS,
+            Scenario.REMOVALS,
             edit("internal/store/schema/FeedScan.java", "|| isOfIgnoredEntity(reference)", "")),
         mutant(
             "removal: a view ignores an entity that is removed after its start",
             WHOLE,
-            Story.REMOVALS,
+            Scenario.REMOVALS,
             edit(
                 "internal/store/schema/FeedScan.java",
                 "removal.at() <= request.removedTo()",
@@ -37,32 +37,35 @@ final class RemovalMutants {
         mutant(
             "removal: a new view gets what retention had deleted of the entity",
             WHOLE,
-            Story.REMOVALS,
-            edit("internal/store/schema/FeedScan.java", "Removal.following(", "Removal.deleting(")),
+            Scenario.REMOVALS,
+            edit(
+                "internal/store/schema/FeedScan.java",
+                "EntityRemoval.following(",
+                "EntityRemoval.deleting(")),
         mutant(
             "removal: it covers up what retention had deleted",
             WHOLE,
-            Story.REMOVALS,
-            edit("internal/store/schema/Removal.java", "sequenceNr > it.after", "true")),
+            Scenario.REMOVALS,
+            edit("internal/store/schema/EntityRemoval.java", "sequenceNr > it.after", "true")),
         mutant(
             "removal: a cleanup counts as one",
             WHOLE,
-            Story.REMOVALS,
-            edit("internal/store/schema/Deletion.java", "request.isRemoval()", "true")),
+            Scenario.REMOVALS,
+            edit("internal/store/schema/DeletionRules.java", "request.isRemoval()", "true")),
         mutant(
             "removal: it is a gap for each new view",
             HONEST,
-            Story.REMOVALS,
-            edit("internal/store/schema/Deletion.java", "request.isRemoval()", "false")),
+            Scenario.REMOVALS,
+            edit("internal/store/schema/DeletionRules.java", "request.isRemoval()", "false")),
         mutant(
             "removal: a forced sweep leaves no trace",
             WHOLE,
-            Story.REMOVALS,
-            edit("internal/store/schema/Deletion.java", "change.addAll(marks.build());", "")),
+            Scenario.REMOVALS,
+            edit("internal/store/schema/DeletionRules.java", "change.addAll(marks.build());", "")),
         mutant(
             "removal: an accepted gap covers a later one",
             WHOLE,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(
                 "internal/store/FeedRequests.java",
                 "event.offset > after &&",
@@ -70,20 +73,20 @@ final class RemovalMutants {
         mutant(
             "removal: a new view reads its first page from a deposed leader",
             WHOLE,
-            Story.READERS,
+            Scenario.READERS,
             edit(
-                "internal/store/reader/Cursor.java",
+                "internal/store/reader/FeedCursor.java",
                 "|| rest.after() < reader.removedTo(feed)",
                 "")),
         mutant(
             "removal: the query of a rebuild does not learn its start",
             WHOLE,
-            Story.REBUILD_AFTER_REMOVALS,
+            Scenario.REBUILD_AFTER_REMOVALS,
             edit("internal/store/reader/FeedReader.java", "removedTo.getOrDefault(feed, 0L)", "0")),
         mutant(
             "removal: a late request moves the start",
             WHOLE,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(
                 "internal/projection/rules/GapRules.java",
                 "SourceStarts.of(state, source) != SourceStarts.PENDING",
@@ -91,7 +94,7 @@ final class RemovalMutants {
         mutant(
             "removal: a source that was read without a start gets one",
             WHOLE,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(
                 "internal/projection/state/SourceStarts.java",
                 "isUnread(state, feed) ?",
@@ -99,17 +102,17 @@ final class RemovalMutants {
         mutant(
             "removal: the successor of another projection ignores it",
             WHOLE,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(GAPS, "removedTo = SourceStarts.BEGINNING;", "")),
         mutant(
             "removal: a view has one tag of an entity, and ignores its other",
             WHOLE,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(GAPS, "!isShared.contains(true)", "true")),
         mutant(
             "removal: two tags both count as the first",
             WHOLE,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(
                 "internal/projection/rules/GapRules.java",
                 "SourceStarts.firstOfOtherTags(state, source) != request.basedOn()",
@@ -117,12 +120,12 @@ final class RemovalMutants {
         mutant(
             "rejection: a reader gets the rows of the other instances",
             PARTIAL,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(REJECTIONS, "if (!rejections.isEmpty())", "if (false)")),
         mutant(
             "rejection: it outlasts the beginning of an instance",
             HONEST,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(
                 "internal/projection/rules/RegistrationRules.java",
                 "rejections.applyTo(change);",
@@ -130,61 +133,61 @@ final class RemovalMutants {
         mutant(
             "rejection: a late request brings it back",
             HONEST,
-            Story.SOURCE_STARTS,
+            Scenario.SOURCE_STARTS,
             edit(REJECTIONS, "|| hasBegun", "")),
         mutant(
             "erasure of rows: a skipped event counts as processed",
             ERASED,
-            Story.ERASURE_WAITS,
-            edit(ROWS, "generation.skips().count() == 0", "true")),
+            Scenario.ERASURE_WAITS,
+            edit(ROWS, "build.skips().count() == 0", "true")),
         mutant(
             "erasure of rows: a rebuild is not checked",
             ERASED,
-            Story.ERASURE_WAITS,
+            Scenario.ERASURE_WAITS,
             edit(ROWS, "it.live().stream()", "List.of(it).stream()")),
         mutant(
             "erasure of rows: a gap counts only once it is stored",
             ERASED,
-            Story.ERASURE_WAITS,
-            edit(ROWS, "gaps.lacksSweptEvents(generation)", "completedStage(false)")),
+            Scenario.ERASURE_WAITS,
+            edit(ROWS, "gaps.lacksSweptEvents(build)", "completedStage(false)")),
         mutant(
             "erasure of rows: a retired instance counts as caught up",
             ERASED,
-            Story.ERASURE_WAITS,
+            Scenario.ERASURE_WAITS,
             edit(ROWS, "filter(this::mayRead).toList()", "limit(0).toList()")),
         mutant(
             "erasure of rows: a moved offset counts as processed",
             ERASED,
-            Story.ERASURE_WAITS,
+            Scenario.ERASURE_WAITS,
             edit(
-                "internal/projection/state/Omissions.java",
-                "generation.skips().isMoved()",
+                "internal/projection/state/UnprocessedEvents.java",
+                "build.skips().isMoved()",
                 "false")),
         mutant(
             "erasure of rows: unlisted skips count as processed",
             ERASED,
-            Story.ERASURE_WAITS,
+            Scenario.ERASURE_WAITS,
             edit(
-                "internal/projection/state/Omissions.java",
-                "generation.skips().hasUnlisted()",
+                "internal/projection/state/UnprocessedEvents.java",
+                "build.skips().hasUnlisted()",
                 "false")),
         mutant(
             "erasure of rows: each release is taken to know all tables",
             ERASED,
-            Story.ERASURE_WAITS,
+            Scenario.ERASURE_WAITS,
             edit(ROWS, "table.lacksEvents() &&", "false &&")),
         mutant(
             "erasure of rows: a skip without an id concerns no entity",
             ERASED,
-            Story.ERASURE_WAITS,
+            Scenario.ERASURE_WAITS,
             edit(
-                "internal/projection/state/Skip.java",
+                "internal/projection/state/SkipRecord.java",
                 "Offsets.sliceOf(it) == Slices.sliceOf(persistenceId)",
                 "false")),
         mutant(
             "erasure of rows: it begins before the old rows are swept",
             ERASED,
-            Story.ERASURE_WAITS,
+            Scenario.ERASURE_WAITS,
             edit(
                 "internal/ops/erasure/ProjectionWait.java",
                 ": ofOldRows(client)",

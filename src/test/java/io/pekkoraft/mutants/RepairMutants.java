@@ -16,7 +16,7 @@ final class RepairMutants {
         mutant(
             "an incomplete peer votes",
             RULE,
-            Story.LOST_END,
+            Scenario.LOST_END,
             edit(
                 "internal/core/raft/feature/repair/DataLoss.java",
                 "case VOTE, CAMPAIGN -> isIncomplete;",
@@ -24,7 +24,7 @@ final class RepairMutants {
         mutant(
             "an incomplete peer becomes a candidate",
             RULE,
-            Story.LOST_END,
+            Scenario.LOST_END,
             edit(
                 "internal/core/raft/feature/repair/DataLoss.java",
                 "case VOTE, CAMPAIGN -> isIncomplete;",
@@ -32,7 +32,7 @@ final class RepairMutants {
         mutant(
             "a peer without its snapshot keeps its newer log to itself",
             RULE,
-            Story.ONLY_LOG_WITHOUT_STATE,
+            Scenario.ONLY_LOG_WITHOUT_STATE,
             edit(
                 "internal/core/raft/feature/repair/FollowerRepair.java",
                 "mayBeInterimLeader.getAsBoolean()",
@@ -40,7 +40,7 @@ final class RepairMutants {
         mutant(
             "a repair is not recorded in the journal",
             RULE,
-            Story.LOST_END,
+            Scenario.LOST_END,
             edit(
                 "internal/core/raft/feature/repair/DataLoss.java",
                 "state.stage(new Completeness(true, journalLoss));",
@@ -48,7 +48,7 @@ final class RepairMutants {
         mutant(
             "an incomplete peer acknowledges entries before it has a repair barrier",
             RULE,
-            Story.FORGOTTEN_TERM,
+            Scenario.FORGOTTEN_TERM,
             edit(
                 "internal/core/raft/role/Follower.java",
                 "if (features.forbids(Action.ACKNOWLEDGE)) {",
@@ -56,7 +56,7 @@ final class RepairMutants {
         mutant(
             "a leader announces a repair barrier that is not committed",
             RULE,
-            Story.FORGOTTEN_TERM,
+            Scenario.FORGOTTEN_TERM,
             edit(
                 "internal/core/raft/feature/repair/LeaderRepairs.java",
                 "state.log().committed().isAtLeast(barrier.index())",
@@ -64,7 +64,7 @@ final class RepairMutants {
         mutant(
             "a leader uses an old entry as the repair barrier",
             RULE,
-            Story.FORGOTTEN_TERM,
+            Scenario.FORGOTTEN_TERM,
             edit(
                 "internal/core/raft/feature/repair/LeaderRepairs.java",
                 "replicator.append(LogEntry.noOp(state.term()))",
@@ -72,7 +72,7 @@ final class RepairMutants {
         mutant(
             "a repair ends before the log contains the barrier",
             RULE,
-            Story.CRASH_DURING_REPAIR,
+            Scenario.CRASH_DURING_REPAIR,
             edit(
                 "internal/core/raft/feature/repair/FollowerRepair.java",
                 "&& state.log().contains(barrier.get())",
@@ -80,7 +80,7 @@ final class RepairMutants {
         mutant(
             "an incomplete peer forgets a loss that its leader has found",
             RULE,
-            Story.CRASH_DURING_REPAIR,
+            Scenario.CRASH_DURING_REPAIR,
             edit(
                 "internal/core/raft/feature/repair/DataLoss.java",
                 "state.stage(new Completeness(false, journalLoss));",
@@ -88,7 +88,7 @@ final class RepairMutants {
         mutant(
             "a leader does not repair a follower that runs on an old copy",
             RULE,
-            Story.REPAIR_WHILE_IDLE,
+            Scenario.REPAIR_WHILE_IDLE,
             edit(
                 "internal/core/raft/feature/repair/LeaderRepairs.java",
                 "checkRejection(reply);",
@@ -96,7 +96,7 @@ final class RepairMutants {
         mutant(
             "a peer applies entries before its lost snapshot is repaired",
             RULE,
-            Story.LOST_SNAPSHOTS,
+            Scenario.LOST_SNAPSHOTS,
             edit("internal/core/raft/peer/ApplyLoop.java", "state.needsSnapshot() ||", "")));
   }
 }

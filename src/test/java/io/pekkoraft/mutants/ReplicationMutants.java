@@ -19,7 +19,7 @@ final class ReplicationMutants {
         mutant(
             "the log consistency check compares only the index, not the term",
             "§5.3",
-            Story.LONG_LOG,
+            Scenario.LONG_LOG,
             edit(
                 "internal/core/raft/rules/log/RaftLog.java",
                 "(lastIndex().isAtLeast(position.index())"
@@ -28,7 +28,7 @@ final class ReplicationMutants {
         mutant(
                 "a conflicting entry is not truncated",
                 "§5.3",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/rules/log/RaftLog.java",
                     "if (next.isAfter(base.index()) && !entry(next).term().equals(entry.term())) {",
@@ -37,7 +37,7 @@ final class ReplicationMutants {
         mutant(
                 "AppendEntries truncates later entries although they do not conflict",
                 "§5.3",
-                Story.CHAOS,
+                Scenario.CHAOS,
                 edit(
                     "internal/core/raft/rules/log/RaftLog.java",
                     "return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));",
@@ -49,7 +49,7 @@ final class ReplicationMutants {
         mutant(
             "entries are acknowledged before they are durable",
             "thesis §10.2.1",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "internal/core/raft/role/Follower.java",
                 ".sendWhenDurable(request.from(), acceptance(",
@@ -57,7 +57,7 @@ final class ReplicationMutants {
         mutant(
             "a follower acknowledges its whole log, beyond the last entry of the request",
             "§5.3",
-            Story.CONFLICTING_TAIL,
+            Scenario.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
                 "internal/core/raft/role/Follower.java",
@@ -70,7 +70,7 @@ final class ReplicationMutants {
         mutant(
             "a follower commits entries beyond the last entry of the request",
             "§5.3",
-            Story.CONFLICTING_TAIL,
+            Scenario.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
                 "internal/core/raft/role/Follower.java",
@@ -79,7 +79,7 @@ final class ReplicationMutants {
         mutant(
             "a follower commits up to the leader's commit index without checking its entries",
             "§5.3",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "internal/core/raft/role/Follower.java",
                 "commitThrough(request.commitIndex().min(request.lastIndex()))",
@@ -87,7 +87,7 @@ final class ReplicationMutants {
         mutant(
                 "an entry of an older term is committed by counting replicas",
                 "§5.4.2",
-                Story.FIGURE_8,
+                Scenario.FIGURE_8,
                 edit(
                     "internal/core/raft/rules/replication/CommitRule.java",
                     "&& log.at(stored).term().equals(term)",
@@ -96,7 +96,7 @@ final class ReplicationMutants {
         mutant(
             "a leader counts its own entries before they are on disk",
             "thesis §10.2.1",
-            Story.LOST_TAIL,
+            Scenario.LOST_TAIL,
             edit(
                 "internal/core/raft/role/Leader.java",
                 "? peer.persistence().durableIndex()",
@@ -104,7 +104,7 @@ final class ReplicationMutants {
         mutant(
                 "a leader counts an acknowledgement from an older term",
                 "§5.3",
-                Story.LATE_ACKNOWLEDGEMENT,
+                Scenario.LATE_ACKNOWLEDGEMENT,
                 edit(
                     "internal/core/raft/role/Role.java",
                     "|| message instanceof PreVoteReply",
@@ -114,7 +114,7 @@ final class ReplicationMutants {
         mutant(
             "the match index advances to the last sent entry, not the last acknowledged one",
             "§5.3",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "internal/core/raft/leader/Replicator.java",
                 "progress.accepted(reply.matchIndex(), reply.round());",
@@ -122,7 +122,7 @@ final class ReplicationMutants {
         mutant(
             "an entry is applied again after a pause in applying",
             "§5.3",
-            Story.CHAOS,
+            Scenario.CHAOS,
             edit(
                 "internal/core/raft/rules/apply/Applier.java",
                 "} return log.committed().isAfter(lastApplied);",
@@ -135,19 +135,19 @@ final class ReplicationMutants {
         mutant(
             "lost messages to a follower are not sent again",
             "§5.3",
-            Story.SHORT_OUTAGE,
+            Scenario.SHORT_OUTAGE,
             edit(
-                "internal/core/raft/leader/Heartbeats.java",
+                "internal/core/raft/leader/HeartbeatSender.java",
                 "followers.all().values().forEach(Progress::heartbeat);",
                 ""),
             edit(
-                "internal/core/raft/leader/Heartbeats.java",
+                "internal/core/raft/leader/HeartbeatSender.java",
                 "&& asked.contains(follower))",
                 "&& asked.contains(follower) && progress.maySend())")),
         mutant(
             "a leader acts on replies to messages that it sent before its current probe",
             "§5.3",
-            Story.REORDERED_MESSAGES,
+            Scenario.REORDERED_MESSAGES,
             edit(
                 "internal/core/raft/rules/replication/Progress.java",
                 "answeredRound < probeRound ||",
@@ -159,7 +159,7 @@ final class ReplicationMutants {
         mutant(
             "an acknowledgement does not name its heartbeat round",
             "§5.3",
-            Story.REPLICATING_AGAIN,
+            Scenario.REPLICATING_AGAIN,
             edit(
                 "internal/core/raft/role/Follower.java",
                 "state.term(), matched, request.round(), state.incarnation()",
@@ -167,7 +167,7 @@ final class ReplicationMutants {
         mutant(
             "the in-flight window is not limited",
             "§5.3",
-            Story.REORDERED_MESSAGES,
+            Scenario.REORDERED_MESSAGES,
             edit(
                 "internal/core/raft/rules/replication/InflightWindow.java",
                 "return inFlight.size() < maxMessages && bytes < maxBytes;",
@@ -175,7 +175,7 @@ final class ReplicationMutants {
         mutant(
             "an acknowledgement does not free the in-flight window",
             "§5.3",
-            Story.SHORT_OUTAGE,
+            Scenario.SHORT_OUTAGE,
             edit(
                 "internal/core/raft/rules/replication/InflightWindow.java",
                 "while (!inFlight.isEmpty() && matched",
@@ -183,7 +183,7 @@ final class ReplicationMutants {
         mutant(
             "a leader ignores rejections of its entries",
             "§5.3",
-            Story.SHORT_OUTAGE,
+            Scenario.SHORT_OUTAGE,
             edit(
                 "internal/core/raft/rules/replication/Progress.java",
                 "if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {",

@@ -23,7 +23,7 @@ final class SessionMutants {
         mutant(
             "a session does not cache the reply to a command",
             AT_MOST_ONCE_RULE,
-            Story.LATE_DUPLICATES,
+            Scenario.LATE_DUPLICATES,
             edit(
                 "internal/core/raft/rules/session/SessionTable.java",
                 "applyingSession.replies().add(reply);",
@@ -31,7 +31,7 @@ final class SessionMutants {
         mutant(
             "a duplicate is not recognized by its serial number",
             AT_MOST_ONCE_RULE,
-            Story.LATE_DUPLICATES,
+            Scenario.LATE_DUPLICATES,
             edit(
                 "internal/core/raft/rules/session/SessionTable.java",
                 "if (reply != null) {",
@@ -39,7 +39,7 @@ final class SessionMutants {
         mutant(
             "a command below the lowest unanswered sequence number is applied",
             AT_MOST_ONCE_RULE,
-            Story.LATE_DUPLICATES,
+            Scenario.LATE_DUPLICATES,
             edit(
                 "internal/core/raft/rules/session/SessionTable.java",
                 "if (number.sequence() < replies.lowest()) {",
@@ -47,7 +47,7 @@ final class SessionMutants {
         mutant(
             "a command is applied before its predecessor",
             ORDER_RULE,
-            Story.PIPELINED_COMMANDS,
+            Scenario.PIPELINED_COMMANDS,
             edit(
                 "internal/core/raft/rules/session/SessionTable.java",
                 "return SessionDecision.OUT_OF_ORDER;",
@@ -55,7 +55,7 @@ final class SessionMutants {
         mutant(
                 "a command of an expired session creates the session again",
                 AT_MOST_ONCE_RULE,
-                Story.EXPIRING_SESSIONS,
+                Scenario.EXPIRING_SESSIONS,
                 edit(
                     "internal/core/raft/rules/session/SessionTable.java",
                     "if (session == null) { return SessionDecision.EXPIRED; }",
@@ -66,7 +66,7 @@ final class SessionMutants {
         mutant(
             "sessions expire by each peer's own clock",
             AT_MOST_ONCE_RULE,
-            Story.EXPIRING_SESSIONS,
+            Scenario.EXPIRING_SESSIONS,
             edit(
                 "internal/core/raft/peer/Peer.java",
                 "context::isChangedInPlace);",
@@ -89,7 +89,7 @@ final class SessionMutants {
         mutant(
                 "the sessions in a snapshot are not restored",
                 AT_MOST_ONCE_RULE,
-                Story.EXPIRING_SESSIONS,
+                Scenario.EXPIRING_SESSIONS,
                 edit(
                     "internal/core/raft/rules/apply/Applier.java",
                     "sessions.restore(SessionTable.decode(snapshot.sessions()));",
@@ -102,7 +102,7 @@ final class SessionMutants {
         mutant(
                 "each attempt to send a command has its own serial number",
                 AT_MOST_ONCE_RULE,
-                Story.EXPIRING_SESSIONS,
+                Scenario.EXPIRING_SESSIONS,
                 edit(
                     "internal/core/group/client/ClientCommands.java",
                     "commandSequence.serialNumber(sequence)",
@@ -116,7 +116,7 @@ final class SessionMutants {
         mutant(
                 "a command that may have taken effect is sent again in a new session",
                 AT_MOST_ONCE_RULE,
-                Story.EXPIRING_SESSIONS,
+                Scenario.EXPIRING_SESSIONS,
                 edit(
                     "internal/core/group/client/ClientCommands.java",
                     "if (hadNoEffect) {",
@@ -125,7 +125,7 @@ final class SessionMutants {
         mutant(
             "a new session begins before the commands of the expired one have ended",
             ORDER_RULE,
-            Story.PIPELINED_COMMANDS,
+            Scenario.PIPELINED_COMMANDS,
             edit(
                 "internal/core/group/client/ClientCommands.java",
                 "&& !lastUsed.isIdle()",
@@ -133,7 +133,7 @@ final class SessionMutants {
         mutant(
                 "a command that timed out is reported as never sent",
                 "§8",
-                Story.EXPIRING_SESSIONS,
+                Scenario.EXPIRING_SESSIONS,
                 edit(
                     "internal/core/group/client/ClientCommands.java",
                     "hadNoEffect ? requests.noEffectError(refusal) :"
@@ -143,7 +143,7 @@ final class SessionMutants {
         mutant(
             "a client assumes that an unanswered attempt had no effect",
             AT_MOST_ONCE_RULE,
-            Story.EVICTED_SESSION,
+            Scenario.EVICTED_SESSION,
             edit(
                 "internal/core/group/client/PendingRequest.java",
                 "void outcomeUnknown(int attempt, long retryAt) {",
@@ -151,7 +151,7 @@ final class SessionMutants {
         mutant(
                 "a client sends a command again after its timeout",
                 "§8",
-                Story.EXPIRING_SESSIONS,
+                Scenario.EXPIRING_SESSIONS,
                 edit(
                     "internal/core/group/client/RequestRetrier.java",
                     "if (request.isPastDeadline(now)) { pending.remove(number);",
@@ -162,7 +162,7 @@ final class SessionMutants {
         mutant(
                 "a command without a session is sent again although it may have taken effect",
                 "§8",
-                Story.COMMANDS_WITHOUT_SESSION,
+                Scenario.COMMANDS_WITHOUT_SESSION,
                 edit(
                     "internal/core/group/client/RequestRetrier.java",
                     "if (request.retry() == Retry.AT_MOST_ONCE) {",
@@ -171,7 +171,7 @@ final class SessionMutants {
         mutant(
             "a read ignores the client's own writes",
             SESSION_READS_RULE,
-            Story.READS_OWN_WRITES,
+            Scenario.READS_OWN_WRITES,
             edit(
                 "internal/core/group/client/ClientCommands.java",
                 "reads.recordSeen(reply.index());",
@@ -179,7 +179,7 @@ final class SessionMutants {
         mutant(
             "a read ignores the client's earlier reads",
             SESSION_READS_RULE,
-            Story.MONOTONIC_READS,
+            Scenario.MONOTONIC_READS,
             edit(
                 "internal/core/group/client/ClientReads.java",
                 "recordSeen(reply.index()); request",

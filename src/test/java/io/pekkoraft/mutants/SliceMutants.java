@@ -10,7 +10,7 @@ final class SliceMutants {
   private static final String ONCE = "own: each slice continues where its former owner has stopped";
   private static final String PROGRESS = "own: instances do not fight over slices";
   private static final String HANDOVER = "internal/projection/state/SliceHandover.java";
-  private static final String POSITIONS = "internal/projection/state/Positions.java";
+  private static final String POSITIONS = "internal/projection/state/SourcePositions.java";
   private static final String OWN_SLICES = "internal/store/plugin/query/OwnSlices.java";
 
   private SliceMutants() {}
@@ -20,17 +20,17 @@ final class SliceMutants {
         mutant(
             "slices: an instance takes slices over without their offset",
             ONCE,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(HANDOVER, "part.atLeast(processedTo)", "part")),
         mutant(
             "slices: a new owner begins at its highest share",
             ONCE,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(HANDOVER, "mapToLong(Share::after).min()", "mapToLong(Share::after).max()")),
         mutant(
             "slices: a former owner may still commit",
             ONCE,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(
                 HANDOVER,
                 "state = fenced(next, state.offsetOf(other.key()).value());",
@@ -38,27 +38,27 @@ final class SliceMutants {
         mutant(
             "slices: a former owner keeps the slices that it has handed over",
             ONCE,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(HANDOVER, "kept.addAll(share.without(wanted));", "kept.add(share);")),
         mutant(
             "slices: a key that gets other slices keeps its offset",
             ONCE,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(HANDOVER, "taken.isEmpty() && !hasOtherSlices()", "taken.isEmpty()")),
         mutant(
             "slices: slices that nobody has read begin at the offset of others",
             ONCE,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(HANDOVER, "hasRead(it.feed()) ? it :", "false ? it :")),
         mutant(
             "slices: an instance takes the slices of an owner that answers",
             PROGRESS,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(HANDOVER, ".withShares(shares).withAskedAt(0)", ".withShares(shares)")),
         mutant(
             "slices: the offset of an instance counts for slices that it has given up",
             ONCE,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(
                 POSITIONS,
                 "positions.add(uncovered(share.feed(), share.after()));",
@@ -67,17 +67,17 @@ final class SliceMutants {
         mutant(
             "slices: slices that no instance has read are not part of the source",
             ONCE,
-            Story.SLICE_HANDOVER,
+            Scenario.SLICE_HANDOVER,
             edit(POSITIONS, "Feed.without(types, owned)", "Feed.without(types, types)")),
         mutant(
             "slices: a query repeats what a former owner has processed",
             ONCE,
-            Story.OWN_SLICES,
+            Scenario.OWN_SLICES,
             edit(OWN_SLICES, "share.after());", "0);")),
         mutant(
             "slices: a query reads slices that another instance owns",
             ONCE,
-            Story.OWN_SLICES,
+            Scenario.OWN_SLICES,
             edit(OWN_SLICES, "Arrays.fill(offsets, Long.MAX_VALUE);", "")));
   }
 }

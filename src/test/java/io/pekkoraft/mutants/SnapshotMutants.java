@@ -20,7 +20,7 @@ final class SnapshotMutants {
         mutant(
             "a leader may fill the whole memory budget",
             "own: one group leaves memory for the others",
-            Story.SHARED_MEMORY,
+            Scenario.SHARED_MEMORY,
             edit(
                 "internal/core/raft/peer/PeerSnapshots.java",
                 "available() / 4 * (failedAtNanos.isPresent() ? 2 : 3)",
@@ -28,7 +28,7 @@ final class SnapshotMutants {
         mutant(
             "a follower may fill the whole memory budget",
             "own: one group leaves memory for the others",
-            Story.SHARED_MEMORY,
+            Scenario.SHARED_MEMORY,
             edit(
                 "internal/core/raft/peer/PeerSnapshots.java",
                 "available() / 8 * (failedAtNanos.isPresent() || cannotApply() ? 6 : 7)",
@@ -36,7 +36,7 @@ final class SnapshotMutants {
         mutant(
             "a small group has no minimum share of the memory budget",
             "own: one group leaves memory for the others",
-            Story.SHARED_MEMORY,
+            Scenario.SHARED_MEMORY,
             edit(
                 "internal/core/raft/persistence/MemoryBudget.java",
                 "Math.max(sharePerPeer() / 2, MIN_CHANGE_BYTES)",
@@ -44,7 +44,7 @@ final class SnapshotMutants {
         mutant(
             "all voters take their snapshots at the same interval",
             "own: snapshots are staggered",
-            Story.STAGGERED_SNAPSHOTS,
+            Scenario.STAGGERED_SNAPSHOTS,
             edit(
                 "internal/core/raft/peer/PeerSnapshots.java",
                 "SnapshotPolicy.intervalFactor(state.id(), configuration.voters())",
@@ -56,7 +56,7 @@ final class SnapshotMutants {
         mutant(
             "one event too many is deleted from the journal after a snapshot",
             "§7",
-            Story.SNAPSHOTS,
+            Scenario.SNAPSHOTS,
             edit(
                 "internal/core/raft/persistence/EventRetention.java",
                 "return count - oldest + 1;",
@@ -64,7 +64,7 @@ final class SnapshotMutants {
         mutant(
             "the round trip ignores the order of a collection that does not declare it",
             "§7",
-            Story.ROUND_TRIP,
+            Scenario.ROUND_TRIP,
             edit(
                 "internal/core/common/digest/IterationOrder.java",
                 "!IS_UNSPECIFIED.get(container.getClass()) || ",
@@ -72,7 +72,7 @@ final class SnapshotMutants {
         mutant(
             "the round trip accepts a second instance of a singleton",
             "§7",
-            Story.ROUND_TRIP,
+            Scenario.ROUND_TRIP,
             edit(
                 "internal/core/common/digest/ReadBackComparison.java",
                 "IS_SINGLETON.get(written.getClass()) &&",
@@ -80,7 +80,7 @@ final class SnapshotMutants {
         mutant(
             "the round trip of a large state is repeated as often as that of a small one",
             "§7",
-            Story.ROUND_TRIP_SCHEDULE,
+            Scenario.ROUND_TRIP_SCHEDULE,
             edit(
                 "internal/core/raft/feature/roundtrip/StateRoundTrips.java",
                 "stateBytes = result.bytes();",
@@ -88,7 +88,7 @@ final class SnapshotMutants {
         mutant(
             "the cleanup of old snapshots deletes a new one that the peer does not use yet",
             "§7",
-            Story.SNAPSHOT_FILES,
+            Scenario.SNAPSHOT_FILES,
             edit(
                 "internal/core/raft/persistence/SnapshotWriter.java",
                 "neededIds.addAll(newSnapshots);",
@@ -96,7 +96,7 @@ final class SnapshotMutants {
         mutant(
                 "the log is discarded beyond the snapshot",
                 "§7",
-                Story.SNAPSHOTS,
+                Scenario.SNAPSHOTS,
                 edit(
                     "internal/core/raft/peer/PeerSnapshots.java",
                     "state.discardThrough(taken.meta().position().index());",
@@ -109,7 +109,7 @@ final class SnapshotMutants {
         mutant(
                 "a snapshot is labeled with the last log index, not the last applied index",
                 "§7",
-                Story.SNAPSHOTS,
+                Scenario.SNAPSHOTS,
                 edit(
                     "internal/core/raft/peer/PeerSnapshots.java",
                     "capturedState = applier.captureState(context.format()::freeze);",
@@ -120,7 +120,7 @@ final class SnapshotMutants {
         mutant(
             "a snapshot does not contain the configuration",
             "§6",
-            Story.RESTARTED_FROM_SNAPSHOTS,
+            Scenario.RESTARTED_FROM_SNAPSHOTS,
             edit(
                 "internal/core/raft/peer/PeerSnapshots.java",
                 "ConfigurationFormat.encode(state.groupId(), state.membership().at(index))",
@@ -133,7 +133,7 @@ final class SnapshotMutants {
         mutant(
                 "a snapshot is acknowledged before the journal refers to it",
                 "§7",
-                Story.SNAPSHOTS,
+                Scenario.SNAPSHOTS,
                 edit(
                     "internal/core/raft/follower/SnapshotInstaller.java",
                     "outbox.sendWhenDurable(to, reply(ack.get()))",
@@ -142,7 +142,7 @@ final class SnapshotMutants {
         mutant(
             "a follower keeps conflicting entries after it installs a snapshot",
             "Figure 13, steps 6 and 7",
-            Story.SNAPSHOT_OVER_CONFLICT,
+            Scenario.SNAPSHOT_OVER_CONFLICT,
             edit(
                 "internal/core/raft/rules/log/RaftLog.java",
                 "if (contains(snapshot)) {",
@@ -150,7 +150,7 @@ final class SnapshotMutants {
         mutant(
             "a snapshot truncates the whole log instead of its conflicting tail",
             "§7",
-            Story.SNAPSHOT_OVER_CONFLICT,
+            Scenario.SNAPSHOT_OVER_CONFLICT,
             edit(
                 "internal/core/raft/peer/PeerState.java",
                 "new LogTruncated(position.index().next())",
@@ -158,7 +158,7 @@ final class SnapshotMutants {
         mutant(
                 "a follower replies to its leader before the installation of a snapshot is durable",
                 "thesis §10.2.1",
-                Story.SNAPSHOTS,
+                Scenario.SNAPSHOTS,
                 edit(
                     "internal/core/raft/peer/PeerState.java",
                     "compact(snapshot); raiseReplyBarrier();",
@@ -167,7 +167,7 @@ final class SnapshotMutants {
         mutant(
                 "a snapshot replaces the log but not the state",
                 "§7",
-                Story.SNAPSHOTS,
+                Scenario.SNAPSHOTS,
                 edit(
                     "internal/core/raft/peer/PeerSnapshots.java",
                     "applier.restore(loaded.at(meta.position()));",
@@ -180,7 +180,7 @@ final class SnapshotMutants {
         mutant(
                 "a leader sends no snapshot in place of entries that it has deleted",
                 "§7",
-                Story.SNAPSHOTS,
+                Scenario.SNAPSHOTS,
                 edit(
                     "internal/core/raft/leader/FollowerCatchUp.java",
                     "if (result instanceof EntriesNotRead &&"
@@ -191,7 +191,7 @@ final class SnapshotMutants {
         mutant(
                 "a leader sends truncated entries from its journal",
                 "§5.3",
-                Story.RETAINED_ENTRIES,
+                Scenario.RETAINED_ENTRIES,
                 edit(
                     "internal/core/raft/persistence/PageReader.java",
                     "if (slot < entries.size()) {",
@@ -200,12 +200,12 @@ final class SnapshotMutants {
         mutant(
             "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",
-            Story.SNAPSHOT_UNDER_LOAD,
+            Scenario.SNAPSHOT_UNDER_LOAD,
             edit("internal/core/raft/leader/FollowerCatchUp.java", "retention.pin(follower);", "")),
         mutant(
             "a log at its size limit does not trigger a snapshot",
             "§7",
-            Story.CRASHED_FOLLOWER,
+            Scenario.CRASHED_FOLLOWER,
             edit(
                 "internal/core/common/settings/SnapshotPolicy.java",
                 "(mustFreeMemory ? 1 : minEntriesFor(applied, intervalFactor))",
@@ -217,7 +217,7 @@ final class SnapshotMutants {
         mutant(
             "a leader's resend timeout runs while the leader still reads the chunks from disk",
             "§7",
-            Story.SLOW_DISKS,
+            Scenario.SLOW_DISKS,
             edit(
                 "internal/core/raft/leader/LeaderSnapshots.java",
                 "if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {",
@@ -225,7 +225,7 @@ final class SnapshotMutants {
         mutant(
                 "lost chunks of a snapshot are never sent again",
                 "§7",
-                Story.SNAPSHOTS,
+                Scenario.SNAPSHOTS,
                 edit(
                     "internal/core/raft/rules/snapshot/SnapshotSender.java",
                     "if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled())"

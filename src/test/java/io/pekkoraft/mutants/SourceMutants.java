@@ -23,32 +23,32 @@ final class SourceMutants {
         mutant(
             "source: a merge is accepted while its offsets rise",
             OFFSET,
-            Story.SOURCE_ORDER,
+            Scenario.SOURCE_ORDER,
             edit(ORDER, "requireNoQueryBehind(offset); var last", "var last")),
         mutant(
             "source: the offset of a split event may be stored",
             OFFSET,
-            Story.SOURCE_ORDER,
+            Scenario.SOURCE_ORDER,
             edit(ORDER, "barred = offset::equals;", "")),
         mutant(
             "source: commits go on after an overtaken envelope",
             OFFSET,
-            Story.SOURCE_ORDER,
+            Scenario.SOURCE_ORDER,
             edit(ORDER, "barred = any -> true;", "")),
         mutant(
             "source: an envelope that a commit has passed is not reported",
             OFFSET,
-            Story.SOURCE_ORDER,
+            Scenario.SOURCE_ORDER,
             edit(ORDER, "committing != null && !isBefore(committing, offset)", "false")),
         mutant(
             "source: a view gets the envelopes before its stored offset",
             ONCE,
-            Story.SOURCE_ORDER,
+            Scenario.SOURCE_ORDER,
             edit(ORDER, "previous == null ? start :", "previous == null ? null :")),
         mutant(
             "source: an overtaken record of a partition counts as a repetition",
             OFFSET,
-            Story.PARTITIONS,
+            Scenario.PARTITIONS,
             edit(
                 "internal/projection/runtime/KnownOffsets.java",
                 "rememberJump(name, offset);",
@@ -56,7 +56,7 @@ final class SourceMutants {
         mutant(
             "source: a query reads only its first entity type",
             TYPES,
-            Story.SEVERAL_FEEDS,
+            Scenario.SEVERAL_FEEDS,
             edit(
                 "internal/store/reader/FeedReader.java",
                 "query.feeds().stream()",
@@ -64,35 +64,35 @@ final class SourceMutants {
         mutant(
             "source: all entity types continue at one offset after a handover",
             TYPES,
-            Story.OWN_SLICES,
+            Scenario.OWN_SLICES,
             edit(
                 "internal/store/plugin/query/OwnSlices.java",
-                "processedTo.get(Index.typeOf(id))",
+                "processedTo.get(FeedIndex.typeOf(id))",
                 "processedTo.values().iterator().next()")),
         mutant(
             "source: an instance may leave out one of its entity types",
             TYPES,
-            Story.ENTITY_TYPES,
+            Scenario.ENTITY_TYPES,
             edit(INSTANCES, "types.requireSameTypes();", "")),
         mutant(
             "source: a waiting instance takes slices without one of their types",
             TYPES,
-            Story.ENTITY_TYPES,
+            Scenario.ENTITY_TYPES,
             edit(INSTANCES, "new EntityTypeRules(state, key, sources).requireSameTypes();", "")),
         mutant(
             "source: a type is added during a handover",
             TYPES,
-            Story.ENTITY_TYPES,
+            Scenario.ENTITY_TYPES,
             edit(RULES, "!owner.key().equals(key) &&", "false &&")),
         mutant(
             "source: a type is added after an outdated check",
             TYPES,
-            Story.ENTITY_TYPES,
+            Scenario.ENTITY_TYPES,
             edit(RULES, "> checkedTo", "< 0")),
         mutant(
             "source: an older release commits after a type was added",
             TYPES,
-            Story.ENTITY_TYPES,
+            Scenario.ENTITY_TYPES,
             edit(
                 "internal/projection/state/SliceHandover.java",
                 "&& !addsType(state, before.key(), sources)",

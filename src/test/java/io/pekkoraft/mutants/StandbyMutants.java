@@ -28,38 +28,38 @@ final class StandbyMutants {
         mutant(
             "a standby that was killed takes its data for exact",
             CUT,
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("StandbyData", "if (!note.written().includes(step.cut()))", "if (false)")),
         mutant(
             "a standby never erases",
             ERASURE,
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("StandbyErasure", "if (mark.isEmpty())", "if (true)")),
         mutant(
             "a standby keeps the data before a gap for ever",
             ERASURE,
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("StandbyReplay", "erasure.isOverdue(data.cut().time())", "false")),
         mutant(
             "a node finishes although it is beyond the cut",
             CUT,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             in("StandbyData", "return !goal.includes(written) ||", "return false &&"),
             in("StandbyData", "isFilled() && cut.includes(written)", "isFilled()")),
         mutant(
             "a node applies a segment that it has found after the freeze",
             CUT,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             in("Standby", "!found.equals(goal) && coordination.isFrozen()", "false")),
         mutant(
             "a restore adopts the unfinished directory of another run",
             ONE_CLUSTER,
-            Story.LOCAL_RESTORE,
+            Scenario.LOCAL_RESTORE,
             in("StandbyDirectory", "!found.get().run().equals(run)", "false")),
         mutant(
             "a resumed restore accepts an empty directory in place of a finished one",
             ONE_CLUSTER,
-            Story.LOCAL_RESTORE,
+            Scenario.LOCAL_RESTORE,
             in(
                 "LocalRestore",
                 "earlier.isEmpty() || found != StandbyDirectory.State.EMPTY",
@@ -67,37 +67,37 @@ final class StandbyMutants {
         mutant(
             "a directory that is prepared for one decision is published for another",
             ONE_CLUSTER,
-            Story.LOCAL_RESTORE,
+            Scenario.LOCAL_RESTORE,
             in("StandbyDirectory", "!id.equals(cluster.id())", "false")),
         mutant(
             "a resumed restore of the newest state ignores later snapshots of machine groups",
             CUT,
-            Story.LOCAL_RESTORE,
+            Scenario.LOCAL_RESTORE,
             in("LocalRestore", "state.snapshots().equals(earlier.snapshots())", "true")),
         mutant(
             "a prepared directory is published without its databases",
             DAMAGE,
-            Story.LOCAL_RESTORE,
+            Scenario.LOCAL_RESTORE,
             in("StandbyDirectory", "!cluster.eventGroupsIn(id()).isEmpty()", "false")),
         mutant(
             "a promotion trusts the reports from before the freeze",
             CUT,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             in("Promotion", "if (best.filter(Choice::isOfArchive).isEmpty())", "if (false)")),
         mutant(
             "a promotion goes on although the former cluster has resumed",
             LOSSLESS,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             in("Promotion", "stops.promote(end, plan.id())", "true")),
         mutant(
             "locks skip their wait after a forced promotion",
             LOSSLESS,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             in("Promotion", "!isForced && fencedAt.isPresent() && losses.isEmpty()", "true")),
         mutant(
             "two standbys of one archive are promoted",
             LOSSLESS,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             edit(
                 "internal/recovery/archive/ArchivedStops.java",
                 "id.startsWith(standby + \".\") && isCandidate(id)",
@@ -105,27 +105,27 @@ final class StandbyMutants {
         mutant(
             "a promotion trusts the server's conditional write",
             ONE,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             edit("internal/recovery/archive/ArchivedStops.java", "&& isCandidate(id)", "")),
         mutant(
             "a command revokes a promotion that another command relies on",
             ONE,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             edit("internal/recovery/archive/ArchivedStops.java", "&& !isShared(id)", "")),
         mutant(
             "a forced promotion does not fence through a corrupt archive",
             ONE,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             in("Promotion", "&& stops.hasArchive()", "&& offer.state().isPresent()")),
         mutant(
             "a repeated promotion does not ask the archive",
             LOSSLESS,
-            Story.ABANDONED_PROMOTION,
+            Scenario.ABANDONED_PROMOTION,
             in("Promotion", "decision.standingIn(archive)", "ArchivedStops.Standing.HOLDS")),
         mutant(
             "a node carries out a void decision",
             LOSSLESS,
-            Story.ABANDONED_PROMOTION,
+            Scenario.ABANDONED_PROMOTION,
             in(
                 "Standby",
                 "standingOf(takeover) == ArchivedStops.Standing.VOID",
@@ -133,7 +133,7 @@ final class StandbyMutants {
         mutant(
             "a decision without a fence outlives `ctl open --force`",
             LOSSLESS,
-            Story.ABANDONED_PROMOTION,
+            Scenario.ABANDONED_PROMOTION,
             edit(
                 "internal/recovery/archive/ArchivedStops.java",
                 "|| isReopenedAfter(takeover)",
@@ -141,42 +141,42 @@ final class StandbyMutants {
         mutant(
             "a promotion does not wait for a requested erasure",
             ERASED,
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("Standby", "!hasErasedFor(decided)", "false")),
         mutant(
             "a standby that follows ignores a requested erasure",
             ERASED,
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("StandbyReplay", "isFinal || applied > segment", "isFinal")),
         mutant(
             "a promotion takes a missing note for no erasure",
             ERASED,
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("Promotion", ".or(() -> Optional.of(Long.MAX_VALUE))", "")),
         mutant(
             "a node carries out a decision that the archive does not confirm",
             LOSSLESS,
-            Story.ABANDONED_PROMOTION,
+            Scenario.ABANDONED_PROMOTION,
             in("Standby", "isLossless && !coordination.isConfirmationWaived()", "false")),
         mutant(
             "a standby discards a damaged copy that may be the last one",
             "own: a standby keeps the last copy",
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("Standby", "plan.end().isEmpty() && !canLoadAgain()", "false")),
         mutant(
             "a standby does not scrub its tables",
             DAMAGE,
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("Standby", "scrub.advance(replay.stores())", "false")),
         mutant(
             "a standby is promoted without verifying its tables",
             DAMAGE,
-            Story.STANDBY,
+            Scenario.STANDBY,
             in("Standby", "scrub.runLastPass(replay.stores())", "0")),
         mutant(
             "a copy of a standby's directory founds its peers again",
             VOTES,
-            Story.PROMOTION,
+            Scenario.PROMOTION,
             in("Coordination", "String.class).equals(token)", "String.class) != null")));
   }
 }

@@ -21,12 +21,12 @@ final class StopMutants {
         mutant(
             "a closed peer votes for a node that is open",
             FINAL,
-            Story.ABSENT_AT_CLOSING,
+            Scenario.ABSENT_AT_CLOSING,
             edit("internal/core/group/PeerFactory.java", "gate.maySendTo(to)", "true")),
         mutant(
             "a closed machine group accepts commands",
             FINAL,
-            Story.CLOSED_MACHINE,
+            Scenario.CLOSED_MACHINE,
             edit(
                 "internal/core/group/PeerFactory.java",
                 "isMachineGroup ? gate::refusal : Optional::empty",
@@ -34,7 +34,7 @@ final class StopMutants {
         mutant(
             "a closed writer is drained while it has a write in flight",
             FINAL,
-            Story.WRITER,
+            Scenario.WRITER,
             edit(
                 "internal/store/writer/WriterSession.java",
                 "isWrite || job.request instanceof Watch && !isDrained",
@@ -42,27 +42,27 @@ final class StopMutants {
         mutant(
             "half of a group's nodes suffice for a final segment",
             FINAL,
-            Story.STOP_ATTEMPT,
+            Scenario.STOP_ATTEMPT,
             in("ClosingNodes", "<= group.getValue().size()", "< group.getValue().size()")),
         mutant(
             "a node forgets at its restart that it is closed",
             FINAL,
-            Story.CLOSURE,
+            Scenario.CLOSURE,
             in("DurableWriteGate", "storage.accept(mark);", "")),
         mutant(
             "a node follows a stop of another location",
             FINAL,
-            Story.CLOSURE,
+            Scenario.CLOSURE,
             in("DurableWriteGate", "if (!archived.has(stop))", "if (false)")),
         mutant(
             "a node that resumes does not look for a promotion again",
             ONE,
-            Story.CLOSURE,
+            Scenario.CLOSURE,
             in("ArchivedStops", "stop.number()) && promotion().isEmpty()", "stop.number())")),
         mutant(
             "the end of a promotion also ends the stop",
             FINAL,
-            Story.CLOSURE,
+            Scenario.CLOSURE,
             in(
                 "DurableWriteGate",
                 "PROMOTION_REVOKED, State.CLOSED)",
@@ -70,7 +70,7 @@ final class StopMutants {
         mutant(
             "a failed write of the mark is not repeated",
             ONE,
-            Story.CLOSURE,
+            Scenario.CLOSURE,
             in(
                 "DurableWriteGate",
                 "storage.accept(mark);",
@@ -78,7 +78,7 @@ final class StopMutants {
         mutant(
             "a promotion does not look for a resumed cluster again",
             ONE,
-            Story.CLOSURE,
+            Scenario.CLOSURE,
             in("ArchivedStops", "hasWon = isStillTheEnd(end)", "hasWon = true")));
   }
 }

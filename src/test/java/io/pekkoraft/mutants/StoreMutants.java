@@ -21,39 +21,39 @@ final class StoreMutants {
         mutant(
             "a replaced payload is only overwritten",
             "own: an erasure reaches all files",
-            Story.ENTITY_REPAIR,
-            edit("internal/store/schema/Replacement.java", "change.delete(key);", "")),
+            Scenario.ENTITY_REPAIR,
+            edit("internal/store/schema/ReplacementRules.java", "change.delete(key);", "")),
         mutant(
             "a replacement ignores the hash of the old payload",
             EVIDENCE,
-            Story.ENTITY_REPAIR,
+            Scenario.ENTITY_REPAIR,
             edit(
-                "internal/store/schema/Replacement.java",
+                "internal/store/schema/ReplacementRules.java",
                 "!payload.sha256().equals(request.expectedSha256())",
                 "false")),
         mutant(
             "a cleanup deletes an id that was written since its preview",
             EVIDENCE,
-            Story.ENTITY_REPAIR,
+            Scenario.ENTITY_REPAIR,
             edit(
-                "internal/store/schema/Deletion.java",
+                "internal/store/schema/DeletionRules.java",
                 "else if (head.exists())",
                 "else if (false)")),
         mutant(
             "a copy votes beside its source",
             EVIDENCE,
-            Story.VOTES,
-            edit("internal/store/scrub/Verdict.java", "!it.isCopy()", "true")),
+            Scenario.VOTES,
+            edit("internal/store/scrub/ComparisonResult.java", "!it.isCopy()", "true")),
         mutant(
             "a replay passes a missing event",
             EVIDENCE,
-            Story.MISSING_DATA,
+            Scenario.MISSING_DATA,
             edit(
                 "internal/store/schema/EventScan.java", "stored.predecessor() > reached", "false")),
         mutant(
             "a replay ends before its last event",
             EVIDENCE,
-            Story.MISSING_DATA,
+            Scenario.MISSING_DATA,
             edit(
                 "internal/store/schema/EventScan.java",
                 "throw MissingData.event(id, head.highest());",
@@ -61,22 +61,25 @@ final class StoreMutants {
         mutant(
             "regrouping drops the gaps",
             HISTORY,
-            Story.REGROUPING,
-            edit("internal/store/schema/Opening.java", "gap.after() < lastOffset", "false")),
+            Scenario.REGROUPING,
+            edit(
+                "internal/store/schema/RegroupedGroupSetup.java",
+                "gap.after() < lastOffset",
+                "false")),
         mutant(
             "regrouping accepts the offsets after the end of an old group",
             HISTORY,
-            Story.REGROUPING,
-            edit("internal/store/schema/Opening.java", "lastOffset < end", "false")),
+            Scenario.REGROUPING,
+            edit("internal/store/schema/RegroupedGroupSetup.java", "lastOffset < end", "false")),
         mutant(
             "a batch of a deposed writer is accepted",
             FENCE,
-            Story.OUTDATED_WRITERS,
+            Scenario.OUTDATED_WRITERS,
             edit("internal/store/replica/Fence.java", "batch.epoch() == epoch", "true")),
         mutant(
             "a batch is accepted although an earlier one is missing",
             FENCE,
-            Story.OUTDATED_WRITERS,
+            Scenario.OUTDATED_WRITERS,
             edit(
                 "internal/store/replica/Fence.java",
                 "batch.number() == lastBatch + 1",
@@ -84,7 +87,7 @@ final class StoreMutants {
         mutant(
             "an evicted node may still delete",
             EVICTION,
-            Story.EVICTED_NODES,
+            Scenario.EVICTED_NODES,
             edit(
                 "internal/store/writer/WriterSession.java",
                 "fencing.requireNotFenced(job.sender);",
@@ -92,7 +95,7 @@ final class StoreMutants {
         mutant(
             "a new writer forgets the evicted nodes",
             EVICTION,
-            Story.EVICTED_NODES,
+            Scenario.EVICTED_NODES,
             edit(
                 "internal/store/schema/FencedNodes.java",
                 "new RecordInput(value).list(RecordInput::number)",
@@ -100,12 +103,12 @@ final class StoreMutants {
         mutant(
             "a recovery does not name the evicted nodes",
             EVICTION,
-            Story.EVICTED_NODES,
-            edit("internal/store/Sender.java", "carriesEvictions ?", "false ?")),
+            Scenario.EVICTED_NODES,
+            edit("internal/store/RequestSender.java", "carriesEvictions ?", "false ?")),
         mutant(
             "a recovery reads before the fencing of an evicted node is committed",
             EVICTION,
-            Story.FENCING,
+            Scenario.FENCING,
             edit(
                 "internal/store/writer/NodeFencing.java",
                 "pipeline.lastCommitted() >= fencingBatch",
@@ -113,7 +116,7 @@ final class StoreMutants {
         mutant(
             "a writer ignores the evicted nodes in its own placement table",
             EVICTION,
-            Story.FENCING,
+            Scenario.FENCING,
             edit(
                 "internal/store/writer/WriterActor.java",
                 "session.learnEvictions(setup.evictions().get());",
@@ -121,13 +124,13 @@ final class StoreMutants {
         mutant(
             "a peer starts with a store that is behind its checkpoint",
             CHECKPOINT,
-            Story.LOST_STORES,
+            Scenario.LOST_STORES,
             edit(
                 "internal/store/replica/FenceFormat.java", "data.get().requireStored(fence);", "")),
         mutant(
             "a checkpoint does not wait for a flush of the event store",
             CHECKPOINT,
-            Story.CRASHES_AFTER_CHECKPOINTS,
+            Scenario.CRASHES_AFTER_CHECKPOINTS,
             edit(
                 "internal/core/raft/persistence/SnapshotWriter.java",
                 "diskState.ifPresent(DiskState::flush);",
@@ -135,7 +138,7 @@ final class StoreMutants {
         mutant(
             "a checkpoint's flush leaves out the queued batches",
             CHECKPOINT,
-            Story.CRASHES_AFTER_CHECKPOINTS,
+            Scenario.CRASHES_AFTER_CHECKPOINTS,
             edit(
                 "internal/store/replica/Replica.java",
                 "locked(this::upToDate).ifPresent",

@@ -10,7 +10,7 @@ final class TableMutants {
   private static final String SERIAL = "own: the instances of a view take effect in a serial order";
   private static final String WHOLE = "own: a large change is seen wholly or not at all";
   private static final String NO_MISS = "own: a scan finds each key of its snapshot";
-  private static final String ROWS = "internal/projection/rules/Rows.java";
+  private static final String ROWS = "internal/projection/rules/ViewRowReader.java";
   private static final String RULES = "internal/projection/rules/ProjectionRules.java";
   private static final String CHANGE = "internal/projection/rules/ViewChange.java";
   private static final String RANGES = "internal/store/rocksdb/EmptyRanges.java";
@@ -22,25 +22,26 @@ final class TableMutants {
         mutant(
             "view: a commit passes although a range has changed",
             SERIAL,
-            Story.OVERLAPPING_RANGES,
+            Scenario.OVERLAPPING_RANGES,
             edit(
-                "internal/projection/rules/Commits.java",
+                "internal/projection/rules/CommitRules.java",
                 "allMatch(this::isUnchanged)",
                 "allMatch(any -> true)")),
         mutant(
-            "view: a range is checked only by the number of its rows",
-            SERIAL,
-            Story.OVERLAPPING_RANGES,
-            edit(ROWS, "Math.max(0, revisions.getMax())", "read.newest()")).withFirstSeed(6),
+                "view: a range is checked only by the number of its rows",
+                SERIAL,
+                Scenario.OVERLAPPING_RANGES,
+                edit(ROWS, "Math.max(0, revisions.getMax())", "read.newest()"))
+            .withFirstSeed(6),
         mutant(
             "view: a range is checked only by its newest row",
             SERIAL,
-            Story.VIEW_CHANGE,
+            Scenario.VIEW_CHANGE,
             edit(ROWS, "revisions.getCount(), newest", "read.count(), newest")),
         mutant(
             "view: a query misses the changes of earlier envelopes in its transaction",
             SERIAL,
-            Story.OVERLAPPING_RANGES,
+            Scenario.OVERLAPPING_RANGES,
             edit(
                 "internal/projection/view/HandlerCall.java",
                 "found.addAll(buffer.changes.find(range, limit, changes::has));",
@@ -48,7 +49,7 @@ final class TableMutants {
         mutant(
             "view: an update by a query takes its row from an older lookup",
             SERIAL,
-            Story.ROW_BUFFER,
+            Scenario.ROW_BUFFER,
             edit(
                 "internal/projection/view/HandlerCall.java",
                 "isChanged(match.key()) ? valueOf(match.key()) : match.value()",
@@ -56,15 +57,15 @@ final class TableMutants {
         mutant(
             "view: a read does not wait while a large change is applied",
             WHOLE,
-            Story.LARGE_CHANGES,
+            Scenario.LARGE_CHANGES,
             edit(
                 "internal/projection/rules/LargeChangeRules.java",
-                "return isUnfinishedIn(generation);",
+                "return isUnfinishedIn(build);",
                 "return false;")),
         mutant(
             "view: a page has parts from before and after a large change",
             WHOLE,
-            Story.LARGE_CHANGES,
+            Scenario.LARGE_CHANGES,
             edit(
                 "internal/projection/view/ViewReads.java",
                 "latest != largeChange.orElse(latest)",
@@ -72,15 +73,15 @@ final class TableMutants {
         mutant(
             "view: a write passes a large change that is half applied",
             WHOLE,
-            Story.VIEW_CHANGE,
+            Scenario.VIEW_CHANGE,
             edit(
                 RULES,
-                "LargeChangeRules.finish(generation).orElseGet(() -> write.decideBy(rules))",
+                "LargeChangeRules.finish(build).orElseGet(() -> write.decideBy(rules))",
                 "write.decideBy(rules)")),
         mutant(
             "view: an export has the applied part of a large change",
             WHOLE,
-            Story.LARGE_CHANGES,
+            Scenario.LARGE_CHANGES,
             edit(
                 "internal/projection/rules/ProjectionContent.java",
                 "whole(projection.name()) .scan(",
@@ -88,12 +89,12 @@ final class TableMutants {
         mutant(
             "view: a new writer leaves a large change half applied",
             WHOLE,
-            Story.VIEW_CHANGE,
+            Scenario.VIEW_CHANGE,
             edit(CHANGE, "change.put(idKeys.sweepMark(), sweepFrom);", "")),
         mutant(
             "view: the offsets of a large change move before its rows",
             WHOLE,
-            Story.VIEW_CHANGE,
+            Scenario.VIEW_CHANGE,
             edit(
                 CHANGE,
                 "change.followWith(afterCommit);",
@@ -101,12 +102,12 @@ final class TableMutants {
         mutant(
             "view: a range of tombstones is proven by a snapshot that lacks an earlier write",
             NO_MISS,
-            Story.EMPTY_RANGES,
+            Scenario.EMPTY_RANGES,
             edit(RANGES, "range.watchedSince <= snapshot.atLeast", "true")),
         mutant(
             "view: an older snapshot jumps over keys that were deleted after it",
             NO_MISS,
-            Story.EMPTY_RANGES,
+            Scenario.EMPTY_RANGES,
             edit(RANGES, "range.provenAt <= snapshot.atLeast", "range.provenAt != UNPROVEN")));
   }
 }

@@ -23,7 +23,7 @@ final class TimerMutants {
         mutant(
             "a timer stays pending after it has fired",
             ONCE,
-            Story.TIMERS,
+            Scenario.TIMERS,
             edit(
                 "internal/core/raft/rules/apply/Applier.java",
                 "runtime = runtime.withTimers(runtime.timers().without(timer.name()));",
@@ -31,7 +31,7 @@ final class TimerMutants {
         mutant(
             "each peer applies its own copy of a timer's command",
             "own: all peers apply the same command",
-            Story.TIMER_RULES,
+            Scenario.TIMER_RULES,
             edit(
                 "internal/core/raft/rules/apply/Applier.java",
                 "TimerEntry.commandOf(entry).orElse(timer.command());",
@@ -39,7 +39,7 @@ final class TimerMutants {
         mutant(
             "a timer fires although it was cancelled",
             ONCE,
-            Story.TIMERS,
+            Scenario.TIMERS,
             edit(
                 "internal/core/raft/rules/apply/TimerChanges.java",
                 "timers = timers.without(change.name());",
@@ -47,7 +47,7 @@ final class TimerMutants {
         mutant(
             "an entry fires a timer that was restarted meanwhile",
             ONCE,
-            Story.TIMER_RESTARTED_UNDER_WAY,
+            Scenario.TIMER_RESTARTED_UNDER_WAY,
             edit(
                 "internal/core/raft/rules/time/TimerTable.java",
                 ".filter(timer -> timer.startedAt().equals(entry.startedAt()))",
@@ -55,7 +55,7 @@ final class TimerMutants {
         mutant(
             "the timers in a snapshot are not restored",
             ONCE,
-            Story.TIMER_IN_SNAPSHOTS,
+            Scenario.TIMER_IN_SNAPSHOTS,
             edit(
                 "internal/core/raft/persistence/RuntimeStateFormat.java",
                 "TimerTable::with",
@@ -63,7 +63,7 @@ final class TimerMutants {
         mutant(
             "a leader does not schedule the check for its next timer",
             ONCE,
-            Story.TIMER_IN_IDLE_GROUP,
+            Scenario.TIMER_IN_IDLE_GROUP,
             edit(
                 "internal/core/raft/feature/timer/LeaderTimers.java",
                 "if (millis < checkAtMillis) {",
@@ -71,7 +71,7 @@ final class TimerMutants {
         mutant(
             "timers count by the wall clock",
             NEVER_EARLY,
-            Story.JUMPING_WALL_CLOCKS,
+            Scenario.JUMPING_WALL_CLOCKS,
             edit(
                 "internal/core/raft/peer/PeerState.java",
                 "new ElapsedClock(setup.environment().nanoTime())",
@@ -80,7 +80,7 @@ final class TimerMutants {
         mutant(
             "a follower's clock for timers is never set back",
             NEVER_EARLY,
-            Story.SUCCESSOR_WITH_LATER_CLOCK,
+            Scenario.SUCCESSOR_WITH_LATER_CLOCK,
             edit(
                 "internal/core/raft/rules/time/ElapsedClock.java",
                 "stampMillis = elapsedMillis;",
@@ -88,7 +88,7 @@ final class TimerMutants {
         mutant(
             "a batch of timers includes those that are not due",
             NEVER_EARLY,
-            Story.TIMERS,
+            Scenario.TIMERS,
             edit(
                 "internal/core/raft/rules/time/TimerTable.java",
                 ".takeWhile(timer -> timer.isDue(now))",
@@ -96,7 +96,7 @@ final class TimerMutants {
         mutant(
             "a timer ignores that its stamp was rounded down",
             NEVER_EARLY,
-            Story.TIMER_RULES,
+            Scenario.TIMER_RULES,
             edit(
                 "internal/core/raft/rules/time/Timer.java",
                 "return deadlineMillis + 1;",
@@ -104,7 +104,7 @@ final class TimerMutants {
         mutant(
             "an election loses the time of timers since the last stamp",
             NOT_POSTPONED,
-            Story.FREQUENT_ELECTIONS,
+            Scenario.FREQUENT_ELECTIONS,
             edit(
                 "internal/core/raft/leader/Replicator.java",
                 "this.lastBatchedIndex = state.log().lastIndex();",
@@ -114,15 +114,15 @@ final class TimerMutants {
         mutant(
             "a restart loses the time of timers since the last snapshot",
             NOT_POSTPONED,
-            Story.FREQUENT_RESTARTS,
+            Scenario.FREQUENT_RESTARTS,
             edit(
                 "internal/core/raft/peer/PeerState.java",
-                "log.lastStamp().orElse(Stamp.ZERO)",
-                "Stamp.ZERO")),
+                "log.lastStamp().orElse(EntryTimestamp.ZERO)",
+                "EntryTimestamp.ZERO")),
         mutant(
             "an idle leader appends no stamps for its timers",
             NOT_POSTPONED,
-            Story.TIMER_IN_SNAPSHOTS,
+            Scenario.TIMER_IN_SNAPSHOTS,
             edit(
                 "internal/core/raft/feature/timer/LeaderTimers.java",
                 "var nextEntryAt = Math.min(dueAt, nextStampAt(dueAt));",
@@ -130,7 +130,7 @@ final class TimerMutants {
         mutant(
             "all timers that are due fire in one batch",
             "own: timers do not hold clients up",
-            Story.MANY_TIMERS,
+            Scenario.MANY_TIMERS,
             edit(
                 "internal/core/raft/feature/timer/LeaderTimers.java",
                 "Math.max(MIN_BATCH, commands.pendingCount())",
@@ -143,7 +143,7 @@ final class TimerMutants {
         mutant(
             "an instant is converted to a delay when its timer starts",
             rule,
-            Story.INSTANT_AND_JUMPS,
+            Scenario.INSTANT_AND_JUMPS,
             edit(
                 "internal/core/raft/rules/apply/TimerChanges.java",
                 "Timer.Clock.WALL, deadline",
@@ -152,7 +152,7 @@ final class TimerMutants {
         mutant(
             "a leader does not notice that its wall clock has jumped past an instant",
             rule,
-            Story.INSTANT_AND_JUMPS,
+            Scenario.INSTANT_AND_JUMPS,
             edit(
                 "internal/core/raft/feature/timer/LeaderTimers.java",
                 "Math.min(millis, WALL_CLOCK_CHECK_MILLIS)",
@@ -160,12 +160,12 @@ final class TimerMutants {
         mutant(
             "a snapshot forgets that the deadline of a timer is an instant",
             rule,
-            Story.INSTANT_AND_DOWNTIME,
+            Scenario.INSTANT_AND_DOWNTIME,
             edit("internal/core/raft/persistence/RuntimeStateFormat.java", " | clockBit", "")),
         mutant(
             "a timer with an instant gets the timestamp of an earlier entry",
             rule,
-            Story.TIMERS,
+            Scenario.TIMERS,
             edit(
                 "internal/core/raft/feature/timer/LeaderTimers.java",
                 "entry.withStamp(now)",
@@ -179,7 +179,7 @@ final class TimerMutants {
         mutant(
             "a failed timer is reported although it has succeeded since",
             "own: the status names failed timers",
-            Story.FAILING_TIMER,
+            Scenario.FAILING_TIMER,
             edit(
                 "internal/core/raft/feature/timer/FailedTimers.java",
                 "failures.remove(TimerEntry.of(entry).name());",
@@ -187,12 +187,12 @@ final class TimerMutants {
         mutant(
             "leadership returns to a preferred leader whose actor has failed",
             moves,
-            Story.ACTOR_FAILS_ON_PREFERRED,
-            edit("internal/core/raft/leader/Successors.java", ".filter(this::isWelcome)", "")),
+            Scenario.ACTOR_FAILS_ON_PREFERRED,
+            edit("internal/core/raft/leader/TransferTargets.java", ".filter(this::isWelcome)", "")),
         mutant(
             "leadership rotates if its actor fails on every node",
             moves,
-            Story.ACTOR_FAILS_EVERYWHERE,
+            Scenario.ACTOR_FAILS_EVERYWHERE,
             edit(transfer, "!avoidsAsLeader(follower)", "true")));
   }
 
@@ -201,7 +201,7 @@ final class TimerMutants {
         mutant(
             "a handler gets its peer's own machine version",
             VERSION,
-            Story.ROLLING_DEPLOYMENT,
+            Scenario.ROLLING_DEPLOYMENT,
             edit(
                 "internal/core/raft/rules/apply/Applier.java",
                 "runtime.contextOf(index, term)",
@@ -209,7 +209,7 @@ final class TimerMutants {
         mutant(
             "the machine version is raised without the learners",
             VERSION,
-            Story.ROLLING_DEPLOYMENT,
+            Scenario.ROLLING_DEPLOYMENT,
             edit(
                 "internal/core/raft/feature/version/LeaderVersion.java",
                 "followers.all().keySet().stream().mapToInt",
@@ -217,7 +217,7 @@ final class TimerMutants {
         mutant(
             "the machine version of a member that is down counts",
             VERSION,
-            Story.EARLY_ROLLBACK,
+            Scenario.EARLY_ROLLBACK,
             edit(
                 "internal/core/raft/feature/version/LeaderVersion.java",
                 "answering.contains(follower)",
@@ -225,7 +225,7 @@ final class TimerMutants {
         mutant(
             "a peer goes on applying after its machine version is exceeded",
             VERSION,
-            Story.OUTDATED_APPLIER,
+            Scenario.OUTDATED_APPLIER,
             edit(
                 "internal/core/raft/rules/apply/Applier.java",
                 "if (version > supportedVersion) {",
@@ -233,7 +233,7 @@ final class TimerMutants {
         mutant(
             "a peer loads a snapshot of a newer machine version",
             VERSION,
-            Story.NEWER_SNAPSHOT,
+            Scenario.NEWER_SNAPSHOT,
             edit(
                 "internal/core/raft/persistence/SnapshotContent.java",
                 "runtime.version() > supportedVersion",
@@ -241,7 +241,7 @@ final class TimerMutants {
         mutant(
             "a peer with an old machine version becomes a voter",
             VERSION,
-            Story.OUTDATED_VOTER,
+            Scenario.OUTDATED_VOTER,
             edit(
                 "internal/core/raft/leader/LeaderMembership.java",
                 "catchingUp.keySet().forEach(this::requireFit);",
@@ -249,7 +249,7 @@ final class TimerMutants {
         mutant(
             "a new group begins with machine version 1",
             VERSION,
-            Story.VERSION_OF_NEW_GROUP,
+            Scenario.VERSION_OF_NEW_GROUP,
             edit(
                 "internal/core/raft/feature/version/LeaderVersion.java",
                 "return isFounding &&",

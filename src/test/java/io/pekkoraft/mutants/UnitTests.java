@@ -18,8 +18,8 @@ import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Runs the test methods without parameters of a deterministic test class as a story. Only a failed
- * assertion or a violated invariant counts as a failure of the story.
+ * Runs the test methods without parameters of a deterministic test class as a scenario. Only a
+ * failed assertion or a violated invariant counts as a failure of the scenario.
  *
  * @param selector the name of the class, relative to {@code io.pekkoraft.internal}. {@code $Inner}
  *     selects a nested class, and {@code #method} selects one test

@@ -26,30 +26,33 @@ final class UpkeepMutants {
         mutant(
             "the scrub ignores the checksum of a table",
             FOUND,
-            Story.UNREAD_DAMAGE,
+            Scenario.UNREAD_DAMAGE,
             edit(SCRUB + "TableScan.java", "files.verify(table);", "")),
         mutant(
             "an outvoted replica goes on",
             FOUND,
-            Story.DIVERGENCE,
-            edit(SCRUB + "ReplicaComparison.java", "span.verdict() == Verdict.OUTVOTED", "false")),
+            Scenario.DIVERGENCE,
+            edit(
+                SCRUB + "ReplicaComparison.java",
+                "span.verdict() == ComparisonResult.OUTVOTED",
+                "false")),
         mutant(
             "an interrupted comparison continues after a difference",
             FOUND,
-            Story.VOTES,
-            edit(SCRUB + "KeyCheck.java", "if (worst == Verdict.SOUND) {", "if (true) {")),
+            Scenario.VOTES,
+            edit(SCRUB + "KeyCheck.java", "if (worst == ComparisonResult.SOUND) {", "if (true) {")),
         mutant(
             "a majority of the answers outvotes a replica",
             KEPT,
-            Story.DIVERGENCE,
+            Scenario.DIVERGENCE,
             edit(
                 SCRUB + "SpanComparison.java",
-                "Verdict.of(own, answers, replicas())",
-                "Verdict.of(own, ofOthers, ofOthers.size())")),
+                "ComparisonResult.of(own, answers, replicas())",
+                "ComparisonResult.of(own, ofOthers, ofOthers.size())")),
         mutant(
             "each replica is compared at a batch of its own",
             KEPT,
-            Story.BUSY_SCRUB,
+            Scenario.BUSY_SCRUB,
             edit(
                 SCRUB + "SpanComparison.java",
                 "node.digest(handle, batch,",
@@ -57,7 +60,7 @@ final class UpkeepMutants {
         mutant(
             "damaged files are deleted without a sound quorum",
             KEPT,
-            Story.LAST_COPIES,
+            Scenario.LAST_COPIES,
             edit(
                 SCRUB + "QuarantineWatch.java",
                 "if (!hasQuorum) { return Recovery.AT_RISK;",
@@ -65,7 +68,7 @@ final class UpkeepMutants {
         mutant(
             "outvoted files are deleted before they are released",
             KEPT,
-            Story.QUARANTINE_WATCH,
+            Scenario.QUARANTINE_WATCH,
             edit(SCRUB + "QuarantineWatch.java", "&& !found.entry().isOutvoted()", "")));
   }
 
@@ -74,37 +77,37 @@ final class UpkeepMutants {
         mutant(
             "an erasure leaves the Raft log",
             DEADLINE,
-            Story.FOLLOWER_IS_DOWN,
+            Scenario.FOLLOWER_IS_DOWN,
             edit(REPLICA_PASS, "peer.discardLog(through);", "")),
         mutant(
             "an erasure waits for a follower beyond its deadline",
             DEADLINE,
-            Story.FOLLOWER_IS_DOWN,
+            Scenario.FOLLOWER_IS_DOWN,
             edit("internal/ops/erasure/ErasureSchedule.java", "return Patience.NONE;", "")),
         mutant(
             "an erasure rewrites the batches that a checkpoint retains",
             DEADLINE,
-            Story.ERASED_CHECKPOINTS,
+            Scenario.ERASED_CHECKPOINTS,
             edit(REPLICA_PASS, "erasure.get().hasRetainedWrites()", "false")),
         mutant(
             "an erasure leaves the checkpoints that were made while it ran",
             DEADLINE,
-            Story.ERASED_CHECKPOINTS,
+            Scenario.ERASED_CHECKPOINTS,
             edit(PASS, "checkpoints.addAll(OldCheckpoint.allOf(node, replica));", "")),
         mutant(
             "an erasure does not wait for older views",
             DEADLINE,
-            Story.OPEN_VIEW,
+            Scenario.OPEN_VIEW,
             edit(REPLICA_PASS, "erasure.get().whenHandlesEnd()", "() -> true")),
         mutant(
             "an erasure leaves an unfinished copy",
             DEADLINE,
-            Story.ABANDONED_COPY,
+            Scenario.ABANDONED_COPY,
             edit(REPLICA_PASS, "node.schedule().isStalled(lastCopyProgress, node.now())", "false")),
         mutant(
             "a requested erasure waits for the lease of an abandoned checkpoint",
             DEADLINE,
-            Story.REQUEST_AND_ABANDONED_CHECKPOINT,
+            Scenario.REQUEST_AND_ABANDONED_CHECKPOINT,
             edit(
                 "internal/ops/erasure/OldCheckpoint.java",
                 "patience.endsStalledCopies()",
@@ -112,22 +115,22 @@ final class UpkeepMutants {
         mutant(
             "a requested erasure waits for a stalled copy",
             DEADLINE,
-            Story.REQUEST_AND_ABANDONED_COPY,
+            Scenario.REQUEST_AND_ABANDONED_COPY,
             edit(REPLICA_PASS, "patience.endsStalledCopies()", "patience == Patience.NONE")),
         mutant(
             "an erasure leaves a copy that has no bytes yet",
             DEADLINE,
-            Story.LATE_COPY,
+            Scenario.LATE_COPY,
             edit(REPLICA_PASS, "peer.replica().discardCopy(); erasure =", "erasure =")),
         mutant(
             "an erasure leaves the outvoted files",
             DEADLINE,
-            Story.DIVERGENCE,
+            Scenario.DIVERGENCE,
             edit(PASS, "quarantine.release(\"An erasure\");", "")),
         mutant(
             "a replica that leaves a node leaves no mark",
             DEADLINE,
-            Story.MOVED_REPLICA,
+            Scenario.MOVED_REPLICA,
             edit(
                 "internal/store/replica/NodeStore.java",
                 "dropped::add",
@@ -135,7 +138,7 @@ final class UpkeepMutants {
         mutant(
             "a requested erasure stays confirmed after a new copy",
             DEADLINE,
-            Story.REQUEST_AND_COPY,
+            Scenario.REQUEST_AND_COPY,
             edit(
                 "internal/ops/erasure/ErasureJob.java",
                 "it.containsAll(ErasurePass.holdings(node))",

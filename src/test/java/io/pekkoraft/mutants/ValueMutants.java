@@ -19,17 +19,17 @@ final class ValueMutants {
         mutant(
             "a value of a sealed type is written without the name of its subtype",
             SAME,
-            Story.SEALED_TYPE,
+            Scenario.SEALED_TYPE,
             edit(MODULE, "context.appendAnnotationIntrospector(new SealedTypes());", "")),
         mutant(
             "a value of the type Set is read back as a HashSet",
             SAME,
-            Story.ORDER_OF_SETS,
+            Scenario.ORDER_OF_SETS,
             edit(MODULE, "context.addAbstractTypeResolver(new OrderedCollections());", "")),
         mutant(
             "a value that is read back in another order passes the comparison",
             FOUND,
-            Story.CHANGED_ORDER,
+            Scenario.CHANGED_ORDER,
             edit(
                 COMPARISON,
                 "compareElements(original, copy, original.isOrdered())",
@@ -37,12 +37,12 @@ final class ValueMutants {
         mutant(
             "a value that is read back as a collection without an order passes the comparison",
             FOUND,
-            Story.ROUND_TRIP,
+            Scenario.ROUND_TRIP,
             edit(COMPARISON, ".or(() -> lostOrder(written, original, read, copy))", "")),
         mutant(
             "a value in a large state stays unchecked while the group is quiet",
             FOUND,
-            Story.ROUND_TRIP_SCHEDULE,
+            Scenario.ROUND_TRIP_SCHEDULE,
             edit(
                 "internal/core/raft/feature/roundtrip/StateRoundTrips.java",
                 "snapshots.renew();",

@@ -16,7 +16,7 @@ final class ViewMutants {
   private static final String RETIRED =
       "own: deleted events wait for each instance that is not retired, visibly";
   private static final String ROW_CODEC = "internal/projection/view/RowCodec.java";
-  private static final String COMMITS = "internal/projection/rules/Commits.java";
+  private static final String COMMITS = "internal/projection/rules/CommitRules.java";
 
   private ViewMutants() {}
 
@@ -25,17 +25,17 @@ final class ViewMutants {
         mutant(
             "projection: a commit passes although its offset has moved",
             FOLD,
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(COMMITS, "offset.revision() != before.revision() + 1", "false")),
         mutant(
             "projection: the commit of a rival counts as an earlier attempt",
             FOLD,
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(COMMITS, "offset.equals(before)", "offset.revision() == before.revision()")),
         mutant(
             "projection: the last record of a partition is processed again",
             FOLD,
-            Story.PARTITIONS,
+            Scenario.PARTITIONS,
             edit(
                 OFFSETS,
                 "next.longValue() <= last.longValue()",
@@ -43,17 +43,17 @@ final class ViewMutants {
         mutant(
             "projection: a run adopts a rival's offset while its own records wait for their commit",
             FOLD,
-            Story.PARTITIONS,
+            Scenario.PARTITIONS,
             edit(OFFSETS, "(isCommitted || !isExact)", "true")),
         mutant(
             "projection: a run goes on although the offset of a partition was set",
             FOLD,
-            Story.PARTITIONS,
+            Scenario.PARTITIONS,
             edit(OFFSETS, "offset.run() == 0", "false")),
         mutant(
             "projection: a commit passes although a row has changed",
             FOLD,
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(
                 COMMITS,
                 "read.revision() != revisionOf(read.key())",
@@ -61,7 +61,7 @@ final class ViewMutants {
         mutant(
             "projection: a row that was read as absent is not checked",
             FOLD,
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(
                 COMMITS,
                 "read.revision() != revisionOf(read.key())",
@@ -69,17 +69,17 @@ final class ViewMutants {
         mutant(
             "projection: a run counts as the only writer although another has written",
             FOLD,
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(COMMITS, "run == view.lastWriter()", "true")),
         mutant(
             "projection: the only writer does not look for the index entries of a row",
             INDEX,
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(COMMITS, "!view.indexes().mayHaveEntries()", "true")),
         mutant(
             "projection: the changes of a failed handler are committed",
             FOLD,
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(
                 "internal/projection/view/RowBuffer.java",
                 "if (thrown.isPresent()) {",
@@ -87,7 +87,7 @@ final class ViewMutants {
         mutant(
             "projection: the skip of a view is not recorded",
             SKIPS,
-            Story.SKIPPING_RIVALS,
+            Scenario.SKIPPING_RIVALS,
             edit(
                 "internal/projection/runtime/ViewProcessing.java",
                 "run.skips.addEach(skipped, skip.get());",
@@ -95,20 +95,23 @@ final class ViewMutants {
         mutant(
             "projection: an event is skipped with the part that has the same offset",
             SKIPS,
-            Story.INTAKE,
-            edit("internal/projection/runtime/Intake.java", "it.ofEarlier() != offset", "true")),
+            Scenario.INTAKE,
+            edit(
+                "internal/projection/runtime/EnvelopeTracker.java",
+                "it.ofEarlier() != offset",
+                "true")),
         mutant(
             "projection: a run with many pending envelopes counts as idle",
             FOLD,
-            Story.INTAKE,
+            Scenario.INTAKE,
             edit(
-                "internal/projection/runtime/Intake.java",
+                "internal/projection/runtime/EnvelopeTracker.java",
                 "lastCommitted.get() >= lastAccepted.get()",
                 "pending.isEmpty()")),
         mutant(
             "projection: the skip of a handler is not recorded",
             SKIPS,
-            Story.SKIPPING_RIVALS,
+            Scenario.SKIPPING_RIVALS,
             edit(
                 "internal/projection/runtime/HandlerProcessing.java",
                 "run.skips.add(one, it)",
@@ -116,7 +119,7 @@ final class ViewMutants {
         mutant(
             "projection: a view passes an unreadable event without a record",
             SKIPS,
-            Story.UNREADABLE_EVENT,
+            Scenario.UNREADABLE_EVENT,
             edit(
                 "internal/projection/view/ViewWriter.java",
                 "offsets, skips, Optional.of(transaction)",
@@ -124,22 +127,22 @@ final class ViewMutants {
         mutant(
             "projection: a skip is recorded before an offset passes it",
             SKIPS,
-            Story.UNREADABLE_EVENT,
+            Scenario.UNREADABLE_EVENT,
             edit("internal/projection/runtime/RunSkips.java", "it.getKey() <= reached", "true")),
         mutant(
             "projection: a skip beyond the bound of the list is forgotten",
             SKIPS,
-            Story.SKIP_LIST,
+            Scenario.SKIP_LIST,
             edit(SKIP_RULES, "summary = summary.plusUnlisted(1);", "")),
         mutant(
             "projection: a view does not show that its offset was set by hand",
             SKIPS,
-            Story.SKIP_LIST,
+            Scenario.SKIP_LIST,
             edit(SKIP_RULES, "summary = summary.moved();", "")),
         mutant(
             "projection: an envelope is skipped because the store is unavailable",
             "own: a strategy skips an envelope only for a fault of its own",
-            Story.RECOVERY_RULE,
+            Scenario.RECOVERY_RULE,
             edit(
                 "internal/projection/runtime/RecoveryRule.java",
                 "noneMatch(RecoveryRule::isFaultOfOthers)",
@@ -147,20 +150,20 @@ final class ViewMutants {
         mutant(
             "projection: a commit of an earlier generation passes",
             FOLD,
-            Story.MISSED_REBUILD,
+            Scenario.MISSED_REBUILD,
             edit(
                 "internal/projection/rules/ProjectionRules.java",
-                "!generation.is(commit.generation())",
+                "!build.is(commit.buildNumber())",
                 "false")),
         mutant(
             "projection: a repeated commit is decided anew",
             FOLD,
-            Story.LOST_COMMIT_REPLY,
+            Scenario.LOST_COMMIT_REPLY,
             edit(COMMITS, "repeated++;", "")),
         mutant(
             "projection: a changed row keeps its old index entry",
             INDEX,
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(
                 COMMITS,
                 "batch.delete(keys.indexEntry(indexKey, key));",
@@ -168,45 +171,45 @@ final class ViewMutants {
         mutant(
             "projection: a backfill indexes the former value of a rewritten row",
             INDEX,
-            Story.NEW_INDEX,
+            Scenario.NEW_INDEX,
             edit(COMMITS, "row.revision() != revisionOf(row.key())", "revisionOf(row.key()) == 0")),
         mutant(
             "projection: an index stays complete when a row is written without it",
             INDEX,
-            Story.NEW_INDEX,
+            Scenario.NEW_INDEX,
             edit(COMMITS, "view = view.declaring(transaction.indexes(), revision);", "")),
         mutant(
             "index: a function that throws in the backfill keeps all new indexes unfilled",
             BESIDE,
-            Story.FAILED_INDEX,
+            Scenario.FAILED_INDEX,
             edit(ROW_CODEC, "id -> true", "id -> false")),
         mutant(
             "index: a failed step of the backfill ends the run",
             BESIDE,
-            Story.FAILED_BACKFILL,
+            Scenario.FAILED_BACKFILL,
             edit(
-                "internal/projection/runtime/Run.java",
+                "internal/projection/runtime/ProjectionRun.java",
                 "onExecutor(() -> upkeep(state))",
                 "failingRun(onExecutor(() -> upkeep(state)))")),
         mutant(
             "index: a failed index stops the event that writes the row",
             BESIDE,
-            Story.FAILED_INDEX,
+            Scenario.FAILED_INDEX,
             edit(ROW_CODEC, "indexFailures::mayFail", "id -> false")),
         mutant(
             "index: an index counts as complete although it has failed on a row",
             INDEX,
-            Story.FAILED_INDEX_RULES,
+            Scenario.FAILED_INDEX_RULES,
             edit(COMMITS, "failedRows.merge(id, 1L, Long::sum)", "{}")),
         mutant(
             "index: the backfill of a new index breaks an index in use",
             BESIDE,
-            Story.FAILED_INDEX_RULES,
+            Scenario.FAILED_INDEX_RULES,
             edit(COMMITS, ".filter(before::isComplete);", ".filter(id -> false);")),
         mutant(
             "index: a corrected release does not fill a failed index",
             INDEX,
-            Story.FAILED_INDEX_RULES,
+            Scenario.FAILED_INDEX_RULES,
             edit(
                 "internal/projection/rules/RegistrationRules.java",
                 "ids.stream().anyMatch(view.indexes()::hasFailed)",
@@ -214,7 +217,7 @@ final class ViewMutants {
         mutant(
             "retire: an instance that starts again stays retired",
             RETIRED,
-            Story.RETIREMENT_RULES,
+            Scenario.RETIREMENT_RULES,
             edit(
                 "internal/projection/rules/InstanceRules.java",
                 "before.withGivenUp(false)",
@@ -222,7 +225,7 @@ final class ViewMutants {
         mutant(
             "retire: a late request retires an instance that has started again",
             RETIRED,
-            Story.RETIREMENT_RULES,
+            Scenario.RETIREMENT_RULES,
             edit(
                 "internal/projection/rules/InstanceRules.java",
                 "state.offsetOf(request.key()).revision() != request.basedOn()",
@@ -230,15 +233,15 @@ final class ViewMutants {
         mutant(
             "retire: slices are given up although others of their type are read",
             RETIRED,
-            Story.RETIREMENT_RULES,
+            Scenario.RETIREMENT_RULES,
             edit(
-                "internal/projection/state/Positions.java",
+                "internal/projection/state/SourcePositions.java",
                 "it -> types.contains(it.feed().inAllSlices())",
                 "it -> false")),
         mutant(
             "retire: a view that lacks the events of a retired instance counts as complete",
             FOLD,
-            Story.RETIRED_INSTANCE,
+            Scenario.RETIRED_INSTANCE,
             edit(
                 "internal/projection/admin/DeletionDiagnosis.java",
                 "lacksEvents ? Gap.ACCEPTED : Gap.NONE",
@@ -246,7 +249,7 @@ final class ViewMutants {
         mutant(
             "retire: the status has no problem while a stopped instance holds deletions",
             RETIRED,
-            Story.RETIRED_INSTANCE,
+            Scenario.RETIRED_INSTANCE,
             edit(
                 "internal/projection/admin/ProjectionProblems.java",
                 "status.heldBack().isEmpty() || idle.isEmpty()",
@@ -254,20 +257,20 @@ final class ViewMutants {
         mutant(
             "projection: a reservation holds no other instance back",
             "own: each instance of a projection makes progress",
-            Story.SLOW_INSTANCE,
+            Scenario.SLOW_INSTANCE,
             edit(COMMITS, "other.blocks(own, now)", "false")),
         mutant(
             "projection: a commit may precede its events in the order",
             "own: a restored view is not ahead of the restored events",
-            Story.VIEW_WITH_SLOW_CLOCK,
+            Scenario.VIEW_WITH_SLOW_CLOCK,
             edit("internal/core/transport/node/ClockedCalls.java", "node.clock().latest()", "0")),
         mutant(
             "projection: an offset is stored although its handler has failed",
             "own: a projection processes each event at least once",
-            Story.RIVAL_INSTANCES,
+            Scenario.RIVAL_INSTANCES,
             edit(
                 "internal/projection/runtime/HandlerProcessing.java",
-                "Optional.ofNullable(Causes.unwrapped(failure))",
+                "Optional.ofNullable(ExceptionCauses.unwrapped(failure))",
                 "Optional.empty()")));
   }
 }

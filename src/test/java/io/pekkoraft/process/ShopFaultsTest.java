@@ -57,35 +57,35 @@ class ShopFaultsTest {
     try (var cluster =
             new ShopCluster("faults", WitnessedShop.class, TestMatrix.groups(), network::addHost);
         var load = new Load(cluster)) {
-      var story = new Story(network, cluster, load, cluster.directory().resolve("witness"));
-      cluster.set("shop.witness = \"%s\"".formatted(story.witness()));
-      cluster.set("shop.projection-witness = \"%s\"".formatted(story.projectionWitness()));
+      var scenario = new Scenario(network, cluster, load, cluster.directory().resolve("witness"));
+      cluster.set("shop.witness = \"%s\"".formatted(scenario.witness()));
+      cluster.set("shop.projection-witness = \"%s\"".formatted(scenario.projectionWitness()));
       // An instance must not leave its node just before the kill that is meant for it.
       cluster.set("pekko.cluster.sharded-daemon-process.sharding.rebalance-interval = 1h");
       cluster.set("pekko-raft.placement.role = disk");
       cluster.nodes(1, 2, 3).forEach(node -> node.set("pekko.cluster.roles = [disk]"));
 
-      story.coldStart(ALL);
+      scenario.coldStart(ALL);
       var catalog = Catalog.write(cluster);
-      story.harmlessFaults();
+      scenario.harmlessFaults();
       load.audit();
 
       if (MINUTES > 0) {
-        story.randomFaults(new Random(Long.getLong("process.seed", 1)));
-        story.partition(1, 4, 5); // most of the members, but no quorum
+        scenario.randomFaults(new Random(Long.getLong("process.seed", 1)));
+        scenario.partition(1, 4, 5); // most of the members, but no quorum
       } else {
-        story.partition(story.oldest());
-        story.killProjectionAndSingletons();
-        story.kill(story.leaderOfView());
+        scenario.partition(scenario.oldest());
+        scenario.killProjectionAndSingletons();
+        scenario.kill(scenario.leaderOfView());
       }
       load.audit();
 
       load.atFullSpeed(() -> cluster.kill(ALL));
-      story.coldStart(MINUTES > 0 ? ALL : new int[] {1, 2, 3});
+      scenario.coldStart(MINUTES > 0 ? ALL : new int[] {1, 2, 3});
       catalog.audit();
       cluster.node(2).stop(); // Now each quorum needs n1.
       load.audit();
-      story.requireOneSingleton();
+      scenario.requireOneSingleton();
     }
   }
 
@@ -96,7 +96,7 @@ class ShopFaultsTest {
     CUT_LINK
   }
 
-  private record Story(Network network, ShopCluster cluster, Load load, Path witness) {
+  private record Scenario(Network network, ShopCluster cluster, Load load, Path witness) {
     /** Requests arrive from the moment in which a node listens. */
     void coldStart(int... numbers) throws Exception {
       for (var node : cluster.nodes(numbers)) {

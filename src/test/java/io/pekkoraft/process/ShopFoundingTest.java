@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import shop.Shop;
 
 /**
- * Cluster Bootstrap requires three contact points. {@code FoundingStories} simulates this case in
+ * Cluster Bootstrap requires three contact points. {@code FoundingScenarios} simulates this case in
  * each build.
  */
 @Processes

@@ -32,8 +32,8 @@ import shop.BulkShop;
 
 /**
  * One group grows under a projection and an archive. Then a node loses its disk, and a standby with
- * two groups replaces the cluster. The cases are the steps of one story; a missed limit of memory
- * or time fails only its own case. The long run is {@code -Dprocess.gigabytes=5
+ * two groups replaces the cluster. The cases are the steps of one scenario; a missed limit of
+ * memory or time fails only its own case. The long run is {@code -Dprocess.gigabytes=5
  * -Dprocess.assert-times=true}; see {@link StoreSize}.
  *
  * <p>The time that Pekko's own threads take for an event shows the speed of the machine, which

@@ -22,10 +22,10 @@ class ShopNetworkTest {
   @Test
   @DisplayName("three nodes serve whenever two of them can talk, and no healthy node ends")
   void faults() throws Exception {
-    Network.runIsolated(Story.class);
+    Network.runIsolated(Scenario.class);
   }
 
-  record Story(Network network, ShopCluster cluster, Load load) {
+  record Scenario(Network network, ShopCluster cluster, Load load) {
     /** 60 s outlast the wait of the first seed node, and make TCP's retransmissions rare. */
     private static final Duration FAULT =
         Duration.ofSeconds(Long.getLong("process.fault-seconds", 1));
@@ -43,10 +43,10 @@ class ShopNetworkTest {
           var load = new Load(cluster)) {
         cluster.useSeedNodes();
         cluster.start(1, 2, 3);
-        var story = new Story(network, cluster, load);
-        story.randomFaults(Long.getLong("process.seed", 1));
-        story.slowLink();
-        story.firstSeedRestartsAloneWithNewcomer();
+        var scenario = new Scenario(network, cluster, load);
+        scenario.randomFaults(Long.getLong("process.seed", 1));
+        scenario.slowLink();
+        scenario.firstSeedRestartsAloneWithNewcomer();
       }
     }
 

@@ -35,15 +35,16 @@ class ShopOnKubernetesTest {
         var load = new Load(cluster)) {
       var programs = Path.of(System.getProperty("process.kubernetes")).toAbsolutePath();
       var kubernetes = new ControlPlane(programs, cluster.directory());
-      var story = new Story(cluster, load, kubernetes, new Kubelet(kubernetes, cluster));
-      story.firstStart();
-      story.rolloutWithLostVolume();
-      story.deploymentBesideStoringNodes();
-      story.storingDeploymentIsRefused();
+      var scenario = new Scenario(cluster, load, kubernetes, new Kubelet(kubernetes, cluster));
+      scenario.firstStart();
+      scenario.rolloutWithLostVolume();
+      scenario.deploymentBesideStoringNodes();
+      scenario.storingDeploymentIsRefused();
     }
   }
 
-  private record Story(ShopCluster cluster, Load load, ControlPlane kubernetes, Kubelet kubelet) {
+  private record Scenario(
+      ShopCluster cluster, Load load, ControlPlane kubernetes, Kubelet kubelet) {
     void firstStart() throws Exception {
       var certificates = cluster.directory().resolve("certs");
       Host.shell("tools/make-certificates %s --node tls=shop", certificates);

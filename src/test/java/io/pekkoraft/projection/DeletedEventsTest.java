@@ -15,16 +15,16 @@ import io.pekkoraft.admin.ProjectionStatus.Rebuild;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.projection.admin.ProjectionReaders;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -126,7 +126,7 @@ class DeletedEventsTest {
   /** As if the wait for the projections had ended. */
   private void deleteAndSweep(long toSequenceNr) throws Exception {
     ask(new DeleteEvents(entity, toSequenceNr));
-    ask(new Sweep(entity, Optional.of(Holds.EXPIRED)));
+    ask(new Sweep(entity, Optional.of(DeletionHolds.EXPIRED)));
   }
 
   private View<String> view() {
@@ -183,9 +183,9 @@ class DeletedEventsTest {
   }
 
   /** As if the instance had been refused or killed before it could record its source. */
-  private void registerWithoutSource(long generation) throws Exception {
+  private void registerWithoutSource(long buildNumber) throws Exception {
     var stored = StoredProjection.of(PluginStore.get(system), name);
-    await(stored.write(new Register(name, generation, "1", Optional.of(List.of()), List.of())));
+    await(stored.write(new Register(name, buildNumber, "1", Optional.of(List.of()), List.of())));
   }
 
   /** Starts a view that has processed the event "a", and pauses it. */
@@ -247,7 +247,7 @@ class DeletedEventsTest {
   void erasedBefore() throws Exception {
     write("a", "b");
     await(RaftStore.get(system).storedEntities().delete(entity));
-    ask(new Sweep(entity, Optional.of(Holds.EXPIRED)));
+    ask(new Sweep(entity, Optional.of(DeletionHolds.EXPIRED)));
     highest++;
     write("c");
 
@@ -326,7 +326,7 @@ class DeletedEventsTest {
           .hasMessageContainingAll("was rejected", "--force");
     }
     var stored = StoredProjection.of(PluginStore.get(system), name);
-    assertThat(Positions.of(await(stored.state(Optional.empty())))).isEmpty();
+    assertThat(SourcePositions.of(await(stored.state(Optional.empty())))).isEmpty();
     await(projections.rebuild(name, true));
     awaitRebuiltRow("b");
     assertThat(status().gap()).isEqualTo(Gap.ACCEPTED);

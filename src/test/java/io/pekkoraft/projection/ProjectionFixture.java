@@ -4,7 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.view.LocalInstances;
 import io.pekkoraft.internal.projection.view.LocalInstances.Report;
@@ -116,7 +116,7 @@ abstract class ProjectionFixture {
                         value ->
                             offsets.put(
                                 offset.key(),
-                                Stages.await(PluginStore.get(system).decode(value)))));
+                                CompletionStages.await(PluginStore.get(system).decode(value)))));
     return offsets;
   }
 
@@ -143,6 +143,6 @@ abstract class ProjectionFixture {
   void clear(boolean drops) throws Exception {
     await(
         stored.write(
-            new Clear(name, await(stored.state(Optional.empty())).header().generation(), drops)));
+            new Clear(name, await(stored.state(Optional.empty())).header().buildNumber(), drops)));
   }
 }

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRecord;
@@ -148,7 +148,7 @@ class ReleasesTest extends ProjectionFixture {
             .mapToObj(
                 it ->
                     store.ask(new Append(name + "|" + it, orders - 1, List.of(event), List.of())));
-    await(Stages.all(appends.toList()));
+    await(CompletionStages.all(appends.toList()));
   }
 
   private void writeAndWait() throws Exception {
@@ -157,7 +157,8 @@ class ReleasesTest extends ProjectionFixture {
   }
 
   private List<Customer> read(Release release) {
-    var page = Stages.await(ViewReader.of(system, release.view()).page(release.query(), 100));
+    var page =
+        CompletionStages.await(ViewReader.of(system, release.view()).page(release.query(), 100));
     return page.rows().stream().map(ViewRow::value).toList();
   }
 

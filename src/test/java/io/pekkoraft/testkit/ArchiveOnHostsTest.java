@@ -15,20 +15,20 @@ class ArchiveOnHostsTest {
   @Test
   @DisplayName("the next archiver uploads the writes that a lost one has missed, without a gap")
   void failover() {
-    ArchiveStories.failover(1);
+    ArchiveScenarios.failover(1);
   }
 
   @Test
   @FullTier
   @DisplayName("the first generation expires, while each time stays restorable for the retention")
   void expiry() {
-    ArchiveStories.expiry(1);
+    ArchiveScenarios.expiry(1);
   }
 
   @Test
   @FullTier
   @DisplayName("under random faults each shown time restores exactly, and the seed replays the run")
   void replays() {
-    assertThat(ArchiveStories.chaos(1, 3).hash()).isEqualTo(ArchiveStories.chaos(1, 3).hash());
+    assertThat(ArchiveScenarios.chaos(1, 3).hash()).isEqualTo(ArchiveScenarios.chaos(1, 3).hash());
   }
 }

@@ -118,14 +118,14 @@ final class ArchiveOracle {
   private static Mutations partOf(Mutations batch, long offset) {
     var part = batch.through(offset);
     var changes = Mutations.builder().addAll(part);
-    part.stamps().forEach(write -> WriterHandover.putLastOffset(changes, write.last()));
+    part.writeMarkers().forEach(write -> WriterHandover.putLastOffset(changes, write.last()));
     return changes.build();
   }
 
   /** A write gets its timestamp before it is committed. */
   private static void requireCutAt(Instant time, Committed batch, Mutations taken) {
-    var restored = taken.stamps();
-    for (var write : batch.changes().stamps()) {
+    var restored = taken.writeMarkers();
+    for (var write : batch.changes().writeMarkers()) {
       if (!restored.contains(write) && batch.time().isBefore(time)) {
         throw new AssertionError("A restore to " + time + " lacks a write of " + batch.time());
       } else if (restored.contains(write)

@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.replica.Mutations.Stamp;
+import io.pekkoraft.internal.store.replica.Mutations.WriteMarker;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.Batch;
 import java.util.Arrays;
 import java.util.Map;
@@ -14,7 +14,7 @@ import java.util.function.BiConsumer;
 final class CommitOracle {
   private final Hosts hosts;
   private final Map<Integer, Long> lastBatches = new TreeMap<>();
-  private BiConsumer<Mutations, Stamp> listener = (write, stamp) -> {};
+  private BiConsumer<Mutations, WriteMarker> listener = (write, writeMarker) -> {};
   private BiConsumer<Integer, Mutations> batchListener = (group, batch) -> {};
   private BiConsumer<LogPosition, Mutations> entryListener = (position, batch) -> {};
 
@@ -23,7 +23,7 @@ final class CommitOracle {
   }
 
   /** Shows the listener each write once. */
-  void onWrite(BiConsumer<Mutations, Stamp> next) {
+  void onWrite(BiConsumer<Mutations, WriteMarker> next) {
     listener = next;
   }
 
@@ -57,9 +57,10 @@ final class CommitOracle {
   private void showWrites(Mutations batch) {
     var bytes = batch.bytes().toArray();
     var start = 0;
-    for (var stamp : batch.stamps()) {
-      var end = batch.through(stamp.last()).size();
-      listener.accept(new Mutations(Bytes.wrap(Arrays.copyOfRange(bytes, start, end))), stamp);
+    for (var writeMarker : batch.writeMarkers()) {
+      var end = batch.through(writeMarker.last()).size();
+      listener.accept(
+          new Mutations(Bytes.wrap(Arrays.copyOfRange(bytes, start, end))), writeMarker);
       start = end;
     }
   }

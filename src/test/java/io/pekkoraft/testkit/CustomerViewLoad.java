@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import static io.pekkoraft.testkit.CustomerEvents.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
@@ -48,9 +48,9 @@ final class CustomerViewLoad {
   }
 
   /**
-   * Runs a story on three hosts, and an audit. An odd seed has one group, and an even one three.
+   * Runs a scenario on three hosts, and an audit. An odd seed has one group, and an even one three.
    */
-  static Hosts run(long seed, Consumer<CustomerViewLoad> story) {
+  static Hosts run(long seed, Consumer<CustomerViewLoad> scenario) {
     return Hosts.run(
         seed,
         3,
@@ -59,7 +59,7 @@ final class CustomerViewLoad {
           hosts.configure(CustomerEvents.SETTINGS);
           hosts.settle();
           var load = new CustomerViewLoad(hosts);
-          story.accept(load);
+          scenario.accept(load);
           load.audit();
         });
   }
@@ -138,7 +138,8 @@ final class CustomerViewLoad {
     return send(store -> store.storedEntities().erase(entity.id, timeout))
         .whenComplete(
             (existed, failure) -> {
-              var outcome = failure == null ? "succeeds" : "fails: " + Causes.unwrapped(failure);
+              var outcome =
+                  failure == null ? "succeeds" : "fails: " + ExceptionCauses.unwrapped(failure);
               hosts.note(anyHost().process(), () -> "the erasure of " + entity + " " + outcome);
               if (failure == null && !entity.isErased()) {
                 entity.erasedAt = hosts.time();
@@ -203,8 +204,8 @@ final class CustomerViewLoad {
   // The audit.
 
   /**
-   * Ends all faults and rebuilds, audits each view, and erases the deleted entities. The story must
-   * have stopped its writes, and ended its pauses and rollouts.
+   * Ends all faults and rebuilds, audits each view, and erases the deleted entities. The scenario
+   * must have stopped its writes, and ended its pauses and rollouts.
    */
   void audit() {
     if (hasHadFaults) {
@@ -251,7 +252,7 @@ final class CustomerViewLoad {
     }
   }
 
-  /** For stories: appends events in one write, and waits for the acknowledgement. */
+  /** For scenarios: appends events in one write, and waits for the acknowledgement. */
   Event write(Entity entity, Kind... kinds) {
     return resultOf(events.write(entity, List.of(kinds))).orElseThrow();
   }

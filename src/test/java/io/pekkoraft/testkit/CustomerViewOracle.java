@@ -9,7 +9,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Gap;
 import io.pekkoraft.admin.ProjectionStatus.State;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.projection.ViewQuery;
 import io.pekkoraft.projection.ViewRow;
 import io.pekkoraft.projection.javadsl.ViewPage;
@@ -422,7 +422,7 @@ final class CustomerViewOracle {
                   check.accept(answer);
                   return;
                 }
-                var cause = Causes.unwrapped(failure);
+                var cause = ExceptionCauses.unwrapped(failure);
                 hosts.note(host.process(), () -> call + " in " + view + " fails: " + cause);
                 require(
                     cause instanceof TimeoutException

@@ -17,48 +17,48 @@ class CustomerViewSimulationTest {
   @Test
   @DisplayName("a source that merges, splits or filters gives an exact view, or is rejected")
   void backlogOfTwoTypes() {
-    CustomerViewStories.backlogOfTwoTypes(1);
+    CustomerViewScenarios.backlogOfTwoTypes(1);
   }
 
   @Test
   @FullTier
   @DisplayName("an erasure does not succeed while a view has skipped the entity's last event")
   void skippedLastEvent() {
-    CustomerViewStories.skippedLastEvent(1);
+    CustomerViewScenarios.skippedLastEvent(1);
   }
 
   @Test
   @DisplayName("an erasure does not succeed while an older release has left rows in a new table")
   void erasureDuringRollout() {
-    CustomerViewStories.erasureDuringRollout(1);
+    CustomerViewScenarios.erasureDuringRollout(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a wait does not complete if the view lacks an earlier event of the entity")
   void waitsBehindLostEvents() {
-    CustomerViewStories.waitsBehindLostEvents(1);
+    CustomerViewScenarios.waitsBehindLostEvents(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a new view and a rebuild are complete without the erased entities")
   void viewsAfterErasure() {
-    CustomerViewStories.viewsAfterErasure(2);
+    CustomerViewScenarios.viewsAfterErasure(2);
   }
 
   @Test
   @FullTier
   @DisplayName("a reader gets no partial answer while an instance is rejected")
   void partlyRejectedView() {
-    CustomerViewStories.partlyRejectedView(1);
+    CustomerViewScenarios.partlyRejectedView(1);
   }
 
   @Test
   @FullTier
   @DisplayName("an index whose function throws on an old row does not stop the events")
   void throwingIndex() {
-    CustomerViewStories.throwingIndex(1);
+    CustomerViewScenarios.throwingIndex(1);
   }
 
   @ParameterizedTest(name = "seed {0}")

@@ -9,7 +9,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.ops.erasure.ClusterErasure;
-import io.pekkoraft.internal.recovery.archive.Damage;
+import io.pekkoraft.internal.recovery.archive.ArchiveDamage;
 import io.pekkoraft.internal.recovery.archive.SimulatedArchive;
 import io.pekkoraft.internal.recovery.backup.SimulatedBackupStream;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
@@ -315,7 +315,7 @@ final class DisasterCluster {
   }
 
   /** Tells the archiver of damage that a command has found. */
-  void reportDamage(Damage damage) {
+  void reportDamage(ArchiveDamage damage) {
     ctl(
         "reports damage",
         node -> node.archive().orElseThrow().reportDamage(damage).thenRun(() -> {}));

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.recovery.archive.Archive;
-import io.pekkoraft.internal.recovery.archive.Damage;
+import io.pekkoraft.internal.recovery.archive.ArchiveDamage;
 import io.pekkoraft.internal.recovery.archive.ScratchRestore;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
-import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.backup.ScratchArea;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -65,13 +65,13 @@ final class DisasterOperator {
     current.found();
   }
 
-  /** Runs a story that begins with one cluster under load, which has a base backup. */
-  static Hosts run(long seed, int groups, Consumer<DisasterOperator> story) {
-    return run(seed, groups, "", story);
+  /** Runs a scenario that begins with one cluster under load, which has a base backup. */
+  static Hosts run(long seed, int groups, Consumer<DisasterOperator> scenario) {
+    return run(seed, groups, "", scenario);
   }
 
   /** Like the other method, with further settings for the first cluster. */
-  static Hosts run(long seed, int groups, String settings, Consumer<DisasterOperator> story) {
+  static Hosts run(long seed, int groups, String settings, Consumer<DisasterOperator> scenario) {
     try {
       var root = Files.createTempDirectory("pekko-raft-disaster");
       try {
@@ -82,7 +82,7 @@ final class DisasterOperator {
             hosts -> {
               var operator = new DisasterOperator(hosts, root, settings);
               try {
-                story.accept(operator);
+                scenario.accept(operator);
                 hosts.runFor(Duration.ZERO); // Throws if the last check has failed.
               } finally {
                 operator.standbys.forEach(SimulatedStandby::stop);
@@ -186,7 +186,7 @@ final class DisasterOperator {
   CompletableFuture<?> readEntity(DisasterCluster cluster, String id, Instant time) {
     hosts.record("OPERATOR reads " + id + " as of " + time + " from the archive of " + cluster);
     var scratch = newScratchRestore();
-    var damage = new ArrayList<Damage>();
+    var damage = new ArrayList<ArchiveDamage>();
     return inspect(
             cluster,
             archive ->
@@ -221,7 +221,8 @@ final class DisasterOperator {
 
   private ScratchRestore newScratchRestore() {
     var files = new SimulatedFiles(hosts.world().random(), () -> false, () -> false);
-    return new ScratchRestore(new Scratch(files, Path.of("/scratch"), bytes -> {}), progress -> {});
+    return new ScratchRestore(
+        new ScratchArea(files, Path.of("/scratch"), bytes -> {}), progress -> {});
   }
 
   /** Starts a standby, and requires that its nodes follow the archive. */

@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.pekkoraft.Tickets.Ticket;
-import io.pekkoraft.internal.store.replica.Mutations.Stamp;
+import io.pekkoraft.internal.store.replica.Mutations.WriteMarker;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -131,8 +131,8 @@ final class DisasterOracle {
 
   // What the cluster does.
 
-  void committed(Stamp stamp) {
-    offsets.add(stamp.last());
+  void committed(WriteMarker writeMarker) {
+    offsets.add(writeMarker.last());
   }
 
   void appended(String id, Instant sentAt) {

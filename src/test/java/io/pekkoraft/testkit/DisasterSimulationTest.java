@@ -14,56 +14,56 @@ class DisasterSimulationTest {
   @Test
   @DisplayName("two planned failovers in a row lose nothing, also with another number of groups")
   void twoPlannedFailovers() {
-    DisasterStories.twoPlannedFailovers(1);
+    DisasterScenarios.twoPlannedFailovers(1);
   }
 
   @Test
   @DisplayName(
       "a forced promotion has all writes before its time, and shuts the former cluster out")
   void forcedFailover() {
-    DisasterStories.forcedFailover(1);
+    DisasterScenarios.forcedFailover(1);
   }
 
   @Test
   @DisplayName("a cluster that was opened again is not replaced without force")
   void reopenedCluster() {
-    DisasterStories.reopenedCluster(1);
+    DisasterScenarios.reopenedCluster(1);
   }
 
   @Test
   @DisplayName("a promotion that was given up is not reported as lossless again")
   void abandonedFailover() {
-    DisasterStories.abandonedFailover(1);
+    DisasterScenarios.abandonedFailover(1);
   }
 
   @Test
   @DisplayName("erased data is in no file of the promoted cluster")
   void erasureBeforeFailover() {
-    DisasterStories.erasureBeforeFailover(1);
+    DisasterScenarios.erasureBeforeFailover(1);
   }
 
   @Test
   @DisplayName("a restore into another number of groups has all writes before its time")
   void restoreIntoOtherGroups() {
-    DisasterStories.restoreIntoOtherGroups(1);
+    DisasterScenarios.restoreIntoOtherGroups(1);
   }
 
   @Test
   @DisplayName("a restore into three directories founds one cluster, however often it crashes")
   void crashingLocalRestore() {
-    DisasterStories.crashingLocalRestore(1);
+    DisasterScenarios.crashingLocalRestore(1);
   }
 
   @Test
   @DisplayName("nodes that each restore a single backup found one cluster")
   void singleBackupOnEachNode() {
-    DisasterStories.singleBackupOnEachNode(1);
+    DisasterScenarios.singleBackupOnEachNode(1);
   }
 
   @Test
   @DisplayName("a sound archive passes its checks, and a backup has all writes before its time")
   void backupAndDrill() {
-    DisasterStories.backupAndDrill(1);
+    DisasterScenarios.backupAndDrill(1);
   }
 
   @Test
@@ -76,18 +76,18 @@ class DisasterSimulationTest {
   @DisplayName(
       "offsets rise above those that a restore discards, even if the new clocks are behind")
   void successorWithSlowClocks() {
-    DisasterStories.successorWithSlowClocks(1);
+    DisasterScenarios.successorWithSlowClocks(1);
   }
 
   @Test
   @DisplayName("a machine group has all commands before the time that the promotion reports")
   void busyMachineGroup() {
-    DisasterStories.busyMachineGroup(1);
+    DisasterScenarios.busyMachineGroup(1);
   }
 
   @Test
   @DisplayName("a standby can be promoted by force after the loss of the archive")
   void lostArchive() {
-    DisasterStories.lostArchive(1);
+    DisasterScenarios.lostArchive(1);
   }
 }

@@ -69,13 +69,13 @@ final class DowningCluster {
   }
 
   static DowningCluster run(
-      long seed, int disks, boolean trustsRefusals, Consumer<DowningCluster> story) {
+      long seed, int disks, boolean trustsRefusals, Consumer<DowningCluster> scenario) {
     var cluster = new DowningCluster(seed, disks, trustsRefusals);
     try {
       return Watchdog.runSeed(
           "Seed " + seed,
           () -> {
-            story.accept(cluster);
+            scenario.accept(cluster);
             return cluster;
           });
     } catch (AssertionError e) {

@@ -2,9 +2,9 @@ package io.pekkoraft.testkit;
 
 import static io.pekkoraft.testkit.DowningCluster.nanos;
 
+import io.pekkoraft.internal.cluster.downing.rules.DowningEnvironment;
+import io.pekkoraft.internal.cluster.downing.rules.DowningEnvironment.ProcessState;
 import io.pekkoraft.internal.cluster.downing.rules.DowningNode;
-import io.pekkoraft.internal.cluster.downing.rules.Environment;
-import io.pekkoraft.internal.cluster.downing.rules.Environment.ProcessState;
 import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage;
 import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage.Grant;
 import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage.Renewal;
@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /** One incarnation in a {@link DowningCluster}, with a clock that drifts as much as it may. */
-final class DowningProcess implements Environment {
+final class DowningProcess implements DowningEnvironment {
   private static final long HEARTBEAT_TIMEOUT = nanos(4.5);
 
   final int host;

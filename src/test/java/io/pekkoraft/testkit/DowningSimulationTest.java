@@ -22,23 +22,23 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("simulated")
 @Slow
 class DowningSimulationTest {
-  static Stream<Named<LongConsumer>> stories() {
+  static Stream<Named<LongConsumer>> scenarios() {
     return Stream.of(
-        named("a failed member is removed within seconds", DowningStories::failures),
-        named("a member that never had a lease is removed", DowningStories::withoutFirstLease),
-        named("without the shortcut, a firewall does no harm", DowningStories::firewall),
-        named("successors learn an eviction first", DowningStories::uninformedSuccessor),
-        named("a member that an operator downs is evicted", DowningStories::downedByOperator),
-        named("three of five voters keep their leases", DowningStories::fiveVoters),
-        named("one cut link ends one node", DowningStories::cutLink),
-        named("harmless faults end no node", DowningStories::harmlessFaults));
+        named("a failed member is removed within seconds", DowningScenarios::failures),
+        named("a member that never had a lease is removed", DowningScenarios::withoutFirstLease),
+        named("without the shortcut, a firewall does no harm", DowningScenarios::firewall),
+        named("successors learn an eviction first", DowningScenarios::uninformedSuccessor),
+        named("a member that an operator downs is evicted", DowningScenarios::downedByOperator),
+        named("three of five voters keep their leases", DowningScenarios::fiveVoters),
+        named("one cut link ends one node", DowningScenarios::cutLink),
+        named("harmless faults end no node", DowningScenarios::harmlessFaults));
   }
 
   @ParameterizedTest(name = "{0}")
-  @MethodSource("stories")
-  @DisplayName("a story of downing holds with each seed")
-  void holds(LongConsumer story) {
-    LongStream.rangeClosed(1, Seeds.count(5)).forEach(story);
+  @MethodSource("scenarios")
+  @DisplayName("a scenario of downing holds with each seed")
+  void holds(LongConsumer scenario) {
+    LongStream.rangeClosed(1, Seeds.count(5)).forEach(scenario);
   }
 
   @Test
@@ -48,7 +48,7 @@ class DowningSimulationTest {
     var time = Duration.ZERO;
     var evictions = new TreeMap<Reason, Integer>();
     for (var seed = 1; seed <= Seeds.count(6); seed++) {
-      var cluster = DowningStories.chaos(seed);
+      var cluster = DowningScenarios.chaos(seed);
       time = time.plusNanos(cluster.world.now());
       cluster
           .committed

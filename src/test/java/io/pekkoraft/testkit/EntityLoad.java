@@ -2,8 +2,8 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
@@ -163,7 +163,7 @@ final class EntityLoad {
     var name = request.getClass().getSimpleName() + " of " + request.persistenceId();
     var attempt = new CompletableFuture<R>();
     if (!hosts.running().isEmpty()) {
-      hosts.anyOf(hosts.running()).ask(request).whenComplete(Ask.completing(attempt));
+      hosts.anyOf(hosts.running()).ask(request).whenComplete(LocalAsk.completing(attempt));
     }
     hosts.later(
         ATTEMPT_TIMEOUT,
@@ -174,7 +174,7 @@ final class EntityLoad {
         });
     attempt.whenComplete(
         (result, thrown) -> {
-          var failure = Causes.unwrapped(thrown);
+          var failure = ExceptionCauses.unwrapped(thrown);
           waited(name, hosts.time().minus(began));
           if (failure == null || request instanceof DeleteEntity && isConflict(failure)) {
             hosts.later(Duration.ZERO, () -> onResult.accept(result));

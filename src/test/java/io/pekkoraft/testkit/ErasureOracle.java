@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
-import io.pekkoraft.internal.ops.erasure.Erasure;
+import io.pekkoraft.internal.ops.erasure.NodeErasure;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,7 +67,7 @@ final class ErasureOracle {
           hosts.fail(host + " still has " + secret + " after its deadline, in " + found);
         }
       }
-      if (!Erasure.get(host.process().system()).overdue().isZero()) {
+      if (!NodeErasure.get(host.process().system()).overdue().isZero()) {
         hosts.fail(host + " reports that an erasure is overdue");
       }
     }

@@ -20,8 +20,8 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.core.common.pekko.ResumeOnFailure;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Invariant;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.SimulatedRuntime;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
@@ -403,7 +403,8 @@ final class Host {
   CompletableFuture<List<LogIndex>> lastIndexes() {
     return request(
             () ->
-                Stages.all(node.store().groups().stream().map(it -> it.admin().leader()).toList()))
+                CompletionStages.all(
+                    node.store().groups().stream().map(it -> it.admin().leader()).toList()))
         .thenApply(all -> all.stream().map(it -> it.orElseThrow().lastIndex()).toList());
   }
 

@@ -73,15 +73,16 @@ final class Hosts {
     configure("pekko-raft.event-store.groups = " + groups);
   }
 
-  /** Runs a story with the default of one group. */
-  static Hosts run(long seed, int count, Consumer<Hosts> story) {
-    return run(seed, count, 1, story);
+  /** Runs a scenario with the default of one group. */
+  static Hosts run(long seed, int count, Consumer<Hosts> scenario) {
+    return run(seed, count, 1, scenario);
   }
 
   /**
-   * Runs a story on hosts that are not started yet. A failure names the seed and the last events.
+   * Runs a scenario on hosts that are not started yet. A failure names the seed and the last
+   * events.
    */
-  static Hosts run(long seed, int count, int groups, Consumer<Hosts> story) {
+  static Hosts run(long seed, int count, int groups, Consumer<Hosts> scenario) {
     var trace = new Trace(Integer.getInteger("sim.lines", 100));
     var hosts = new Hosts(new World(seed, trace), trace, "n", groups);
     IntStream.range(0, count).forEach(i -> hosts.add());
@@ -92,7 +93,7 @@ final class Hosts {
           seed,
           hosts.trace::steps,
           () -> {
-            story.accept(hosts);
+            scenario.accept(hosts);
             return hosts;
           });
     } catch (AssertionError | RuntimeException e) {

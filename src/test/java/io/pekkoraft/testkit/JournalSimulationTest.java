@@ -17,65 +17,65 @@ class JournalSimulationTest {
   @Test
   @DisplayName("without faults, only an actor that competes with another fails")
   void withoutFaults() {
-    JournalStories.withoutFaults(1);
+    JournalScenarios.withoutFaults(1);
   }
 
   @Test
   @DisplayName("transfers of leadership fail no command")
   void transfers() {
-    JournalStories.transfers(1);
+    JournalScenarios.transfers(1);
   }
 
   @Test
   @DisplayName("a refill goes on after an election, a power cut of either side, and flipped bits")
   void refill() {
-    LongStream.rangeClosed(1, Seeds.count(1)).forEach(RefillStories::interrupted);
+    LongStream.rangeClosed(1, Seeds.count(1)).forEach(RefillScenarios::interrupted);
   }
 
   @Test
   @DisplayName("a deposed leader serves no outdated recovery")
   void deposedLeader() {
-    JournalStories.deposedLeader(1);
+    JournalScenarios.deposedLeader(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a failed leader's member is downed within seconds, and only after it has stopped")
   void failover() {
-    JournalStories.failover(1);
+    JournalScenarios.failover(1);
   }
 
   @Test
   @FullTier
   @DisplayName("lost replies and elections fail no command")
   void lostReplies() {
-    JournalStories.lostReplies(1);
+    JournalScenarios.lostReplies(1);
   }
 
   @Test
   @DisplayName("after each kind of fault, actors and queries have all acknowledged writes once")
   void eachFault() {
-    JournalStories.eachFault(1);
+    JournalScenarios.eachFault(1);
   }
 
   @Test
   @FullTier
   @DisplayName("with skewed clocks, all readers see one order, and one node's writes keep theirs")
   void skewedClocks() {
-    JournalStories.skewedClocks(1);
+    JournalScenarios.skewedClocks(1);
   }
 
   @Test
   @FullTier
   @DisplayName("with one clock, no write precedes its cause, whichever nodes write them")
   void oneClock() {
-    JournalStories.oneClock(1);
+    JournalScenarios.oneClock(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a run with random faults passes, and its seed replays it")
   void replays() {
-    assertThat(JournalStories.chaos(2).hash()).isEqualTo(JournalStories.chaos(2).hash());
+    assertThat(JournalScenarios.chaos(2).hash()).isEqualTo(JournalScenarios.chaos(2).hash());
   }
 }

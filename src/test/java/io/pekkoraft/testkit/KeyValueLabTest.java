@@ -52,7 +52,7 @@ class KeyValueLabTest {
   private static final String NO_SNAPSHOTS =
       "snapshots { max-entries = 1000000, max-size = 128 MiB }";
 
-  record Story(
+  record Scenario(
       int peers,
       int clients,
       boolean randomKeys,
@@ -77,15 +77,15 @@ class KeyValueLabTest {
   }
 
   /**
-   * Returns 32 stories with five peers, one for each combination of five options: several clients,
-   * an unreliable network, partitions, crashes and compaction. Two more stories have seven peers,
-   * 15 clients, random keys and all faults.
+   * Returns 32 scenarios with five peers, one for each combination of five options: several
+   * clients, an unreliable network, partitions, crashes and compaction. Two more scenarios have
+   * seven peers, 15 clients, random keys and all faults.
    */
-  static Stream<Story> stories() {
-    var stories = new ArrayList<Story>();
+  static Stream<Scenario> scenarios() {
+    var scenarios = new ArrayList<Scenario>();
     for (var bits = 0; bits < 32; bits++) {
-      stories.add(
-          new Story(
+      scenarios.add(
+          new Scenario(
               5,
               (bits & 1) == 0 ? 1 : 5,
               false,
@@ -95,8 +95,8 @@ class KeyValueLabTest {
               (bits & 16) != 0));
     }
     for (var compaction : new boolean[] {false, true}) {
-      stories.add(
-          new Story(
+      scenarios.add(
+          new Scenario(
               /* peers= */ 7,
               /* clients= */ 15,
               /* randomKeys= */ true,
@@ -105,43 +105,43 @@ class KeyValueLabTest {
               /* crashes= */ true,
               compaction));
     }
-    return stories.stream();
+    return scenarios.stream();
   }
 
   private long largestLogBytes;
   private long successfulRequests;
 
   @ParameterizedTest(name = "{0}")
-  @MethodSource("stories")
+  @MethodSource("scenarios")
   @DisplayName("all histories are linearizable per key")
-  void linearizable(Story story) {
+  void linearizable(Scenario scenario) {
     var runs =
         Simulation.of(Registers::new)
-            .peers(story.peers())
-            .settings(story.compaction() ? FREQUENT_SNAPSHOTS : NO_SNAPSHOTS)
+            .peers(scenario.peers())
+            .settings(scenario.compaction() ? FREQUENT_SNAPSHOTS : NO_SNAPSHOTS)
             .linearizable(OnKey.class, OnKey::key)
-            .overSeeds(SEEDS, cluster -> runStory(story, cluster));
-    LabStories.report(
-        story.toString(),
-        story.peers(),
+            .overSeeds(SEEDS, cluster -> runScenario(scenario, cluster));
+    LabScenarios.report(
+        scenario.toString(),
+        scenario.peers(),
         runs,
         ", %d replies, log %d bytes at most".formatted(successfulRequests, largestLogBytes));
   }
 
-  private void runStory(Story story, Cluster cluster) {
-    if (story.unreliable()) {
+  private void runScenario(Scenario scenario, Cluster cluster) {
+    if (scenario.unreliable()) {
       cluster.network().conditions(Network.Conditions.UNRELIABLE);
     }
     cluster.awaitLeader();
     var end = cluster.time().plus(ROUND_DURATION.multipliedBy(ROUNDS + 1));
-    sampleLogSizesUntil(story, cluster, end);
+    sampleLogSizesUntil(scenario, cluster, end);
     var clients = new ArrayList<LabClient>();
-    for (var i = 0; i < story.clients(); i++) {
-      var nextRequest = requests(story.randomKeys() ? -1 : i, cluster.random());
+    for (var i = 0; i < scenario.clients(); i++) {
+      var nextRequest = requests(scenario.randomKeys() ? -1 : i, cluster.random());
       clients.add(new LabClient(cluster, List.copyOf(cluster.peers()), nextRequest).start());
     }
     for (var round = 0; round < ROUNDS; round++) {
-      runRound(story, cluster);
+      runRound(scenario, cluster);
     }
     cluster.network().conditions(Network.Conditions.RELIABLE);
     cluster.runFor(Duration.ofSeconds(1));
@@ -154,12 +154,12 @@ class KeyValueLabTest {
             id ->
                 assertThat(cluster.disk(id).snapshots().committed().isEmpty())
                     .as("%s has no snapshot", id)
-                    .isEqualTo(!story.compaction()));
+                    .isEqualTo(!scenario.compaction()));
   }
 
-  private static void runRound(Story story, Cluster cluster) {
+  private static void runRound(Scenario scenario, Cluster cluster) {
     var end = cluster.time().plus(ROUND_DURATION);
-    if (story.partitions()) {
+    if (scenario.partitions()) {
       while (cluster.time().compareTo(end) < 0) {
         partitionAtRandom(cluster);
         cluster.runFor(Duration.ofMillis(1000 + cluster.random().nextInt(201)));
@@ -168,7 +168,7 @@ class KeyValueLabTest {
     } else {
       cluster.runFor(ROUND_DURATION);
     }
-    if (story.crashes()) {
+    if (scenario.crashes()) {
       cluster.peers().forEach(cluster::crash);
       cluster.runFor(Duration.ofMillis(300));
       cluster.peers().forEach(cluster::start);
@@ -183,16 +183,16 @@ class KeyValueLabTest {
     cluster.network().partition(sides.get(0), sides.get(1));
   }
 
-  private void sampleLogSizesUntil(Story story, Cluster cluster, Duration end) {
+  private void sampleLogSizesUntil(Scenario scenario, Cluster cluster, Duration end) {
     for (var id : cluster.peers()) {
       var bytes = cluster.disk(id).journalBytes();
       largestLogBytes = Math.max(largestLogBytes, bytes);
-      if (story.compaction()) {
+      if (scenario.compaction()) {
         assertThat(bytes).as("the log of %s on its disk", id).isLessThan(8 * COMPACTION_LIMIT);
       }
     }
     if (cluster.time().compareTo(end) < 0) {
-      cluster.later(SAMPLE_INTERVAL, () -> sampleLogSizesUntil(story, cluster, end));
+      cluster.later(SAMPLE_INTERVAL, () -> sampleLogSizesUntil(scenario, cluster, end));
     }
   }
 
@@ -226,7 +226,7 @@ class KeyValueLabTest {
             .peers(5)
             .linearizable(OnKey.class, OnKey::key)
             .overSeeds(10 * SEEDS, KeyValueLabTest::onePartition);
-    LabStories.report("KV one partition", 5, runs, "");
+    LabScenarios.report("KV one partition", 5, runs, "");
   }
 
   private static void onePartition(Cluster cluster) {

@@ -24,12 +24,12 @@ class KnownFailuresTest {
   private static final int SEEDS = Seeds.count(20);
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
 
-  private static void overSeeds(int peers, String settings, Consumer<Cluster> story) {
+  private static void overSeeds(int peers, String settings, Consumer<Cluster> scenario) {
     Simulation.of(Registers::new)
         .peers(peers)
         .settings(settings)
         .linearizable(Registers.OnKey.class, Registers.OnKey::key)
-        .overSeeds(SEEDS, story);
+        .overSeeds(SEEDS, scenario);
   }
 
   private static Registers.Put put(int value) {

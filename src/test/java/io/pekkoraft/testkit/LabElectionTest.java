@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * name of the test in the lab.
  */
 @Tag("simulated")
-class LabElectionTest extends LabStories {
+class LabElectionTest extends LabScenarios {
   private static void requireNoLeader(Cluster cluster) {
     assertThat(cluster.connected().stream().map(cluster::status).flatMap(s -> s.stream()))
         .noneMatch(RaftStatus::isLeader);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * disks.
  */
 @Tag("simulated")
-class LabPersistenceTest extends LabStories {
+class LabPersistenceTest extends LabScenarios {
   @Test
   @DisplayName("2C basic persistence: peers that restart replicate commands again")
   void basicPersistence() {

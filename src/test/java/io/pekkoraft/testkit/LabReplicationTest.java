@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * name of the test in the lab.
  */
 @Tag("simulated")
-class LabReplicationTest extends LabStories {
+class LabReplicationTest extends LabScenarios {
   private static void proposeMany(Cluster cluster, PeerId id, String prefix, int count) {
     for (var i = 0; i < count; i++) {
       cluster.propose(id, new Mark(prefix + i));

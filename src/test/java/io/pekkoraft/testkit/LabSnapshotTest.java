@@ -45,18 +45,18 @@ class LabSnapshotTest {
     testName = info.getDisplayName();
   }
 
-  private void overSeeds(Consumer<Cluster> story) {
+  private void overSeeds(Consumer<Cluster> scenario) {
     var runs =
         Simulation.of(CountingStateMachine::new)
             .peers(3)
             .settings(SNAPSHOT_SETTINGS)
-            .overSeeds(SEEDS, story);
+            .overSeeds(SEEDS, scenario);
     var sent =
         runs.stream()
             .mapToLong(run -> run.coverage().of(Coverage.Kind.SNAPSHOT).getOrDefault("sent", 0L))
             .sum();
     var measurements = ", log %d bytes at most, %d snapshots sent".formatted(largestLogBytes, sent);
-    LabStories.report(testName, 3, runs, measurements);
+    LabScenarios.report(testName, 3, runs, measurements);
   }
 
   private static Mark randomCommand(Cluster cluster) {

@@ -62,8 +62,8 @@ final class LedgerLoad {
     this.reads = new LedgerReads(this);
   }
 
-  /** Runs a story on three hosts, on which two instances of each projection have registered. */
-  static Hosts run(long seed, int groups, Consumer<LedgerLoad> story) {
+  /** Runs a scenario on three hosts, on which two instances of each projection have registered. */
+  static Hosts run(long seed, int groups, Consumer<LedgerLoad> scenario) {
     return Hosts.run(
         seed,
         3,
@@ -74,12 +74,12 @@ final class LedgerLoad {
           hosts.settle();
           var load = new LedgerLoad(hosts);
           load.deployment.start(2);
-          story.accept(load);
+          scenario.accept(load);
           load.finish();
         });
   }
 
-  /** Writes, deletes and reads until the story ends. */
+  /** Writes, deletes and reads until the scenario ends. */
   void keepBusy() {
     repeat(Duration.ofMillis(400), this::write);
     repeat(Duration.ofMillis(700), this::deleteOldEvents);

@@ -56,14 +56,14 @@ final class LedgerOracle {
   private final InMemoryEventGroup store =
       new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1);
 
-  private final TreeMap<Long, Generation> generations = new TreeMap<>();
-  private List<Generation> live = List.of();
+  private final TreeMap<Long, Build> builds = new TreeMap<>();
+  private List<Build> live = List.of();
 
   /** The generation of each row that is on the disks, by its key there. */
-  private final Map<Bytes, Generation> storedRows = new HashMap<>();
+  private final Map<Bytes, Build> storedRows = new HashMap<>();
 
   /** The rows that one fill of the view has given. */
-  final class Generation {
+  final class Build {
     final long number;
     final Duration began = history.now();
     final Map<String, Ledger> rows = new TreeMap<>();
@@ -85,7 +85,7 @@ final class LedgerOracle {
     /** Whether a row has passed such an event. */
     boolean hasHole;
 
-    Generation(long number) {
+    Build(long number) {
       this.number = number;
       history.all().filter(it -> it.isRemoved).forEach(endangered::add);
     }
@@ -228,7 +228,7 @@ final class LedgerOracle {
         });
     for (var event : removed) {
       assertThat(event.deletionSentAt).as("the deletion of the removed %s", event).isNotNull();
-      live.forEach(generation -> generation.removed(event, offset));
+      live.forEach(build -> build.removed(event, offset));
       publisher.removed(event);
     }
     if (ofProjections.size() > 0) {
@@ -236,7 +236,7 @@ final class LedgerOracle {
       followState(offset);
       write.forEach(
           (key, value) -> followRow(key, value, offset), key -> storedRows.remove(Bytes.wrap(key)));
-      live.forEach(Generation::checkRows);
+      live.forEach(Build::checkRows);
     }
   }
 
@@ -249,13 +249,13 @@ final class LedgerOracle {
     var states = state().header().exists() ? state().live() : List.<ProjectionState>of();
     live =
         states.stream()
-            .map(it -> generations.computeIfAbsent(it.header().generation(), Generation::new))
+            .map(it -> builds.computeIfAbsent(it.header().buildNumber(), Build::new))
             .toList();
     for (var state : states) {
-      var generation = generations.get(state.header().generation());
-      state.gap().starts().forEach(start -> generation.startAt(start.offset()));
-      for (var skip : store.execute(new ReadSkips(Ledger.NAME, generation.number))) {
-        generation.skip(history.at(skip.number().orElseThrow()), offset);
+      var build = builds.get(state.header().buildNumber());
+      state.gap().starts().forEach(start -> build.startAt(start.offset()));
+      for (var skip : store.execute(new ReadSkips(Ledger.NAME, build.number))) {
+        build.skip(history.at(skip.number().orElseThrow()), offset);
       }
     }
     if (!before.isEmpty() && before.get(0) != served()) {
@@ -265,17 +265,17 @@ final class LedgerOracle {
     }
   }
 
-  /** The key of a row is {@code w slice length name generation r key}. */
+  /** The key of a row is {@code w slice length name build r key}. */
   private void followRow(byte[] key, byte[] value, long offset) {
     if (key[0] != 'w') {
       return;
     }
     var in = ByteBuffer.wrap(key).position(1 + Short.BYTES);
     var name = text(in, in.getShort());
-    var generation = generations.get((long) in.getInt());
+    var build = builds.get((long) in.getInt());
     if (name.equals(Ledger.NAME) && in.get() == 'r') {
-      storedRows.put(Bytes.wrap(key), generation);
-      generation.put(
+      storedRows.put(Bytes.wrap(key), build);
+      build.put(
           RowKeys.keyInTable(text(in, in.remaining())),
           (Ledger) codec.decode(payloadOf(value)),
           offset);
@@ -300,13 +300,13 @@ final class LedgerOracle {
   }
 
   /** The generation that readers get. */
-  Generation served() {
+  Build served() {
     return live.get(0);
   }
 
   /** The generations that were served or filled at some time since one was served. */
-  List<Generation> since(Generation served) {
-    return List.copyOf(generations.tailMap(served.number).values());
+  List<Build> since(Build served) {
+    return List.copyOf(builds.tailMap(served.number).values());
   }
 
   /** Whether the rows of the replaced and the cancelled generations are gone. */

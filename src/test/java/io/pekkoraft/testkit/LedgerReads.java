@@ -6,7 +6,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Gap;
 import io.pekkoraft.admin.ProjectionStatus.State;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.store.EventRequest.Replay;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -16,7 +16,7 @@ import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.testkit.Ledger.Ref;
 import io.pekkoraft.testkit.LedgerHistory.Event;
-import io.pekkoraft.testkit.LedgerOracle.Generation;
+import io.pekkoraft.testkit.LedgerOracle.Build;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -115,10 +115,10 @@ final class LedgerReads {
                 .exceptionallyCompose(failure -> excused(failure, served, awaited)),
         hasWaited -> {
           if (hasWaited) {
-            var generations = oracle.since(served);
+            var builds = oracle.since(served);
             awaited.ifPresent(
                 event ->
-                    assertThat(generations)
+                    assertThat(builds)
                         .withFailMessage("A wait has ended without %s or an earlier event.", event)
                         .anyMatch(
                             it ->
@@ -133,8 +133,8 @@ final class LedgerReads {
    * A wait may time out while the view is held up, and is refused if the view may lack the event.
    */
   private CompletionStage<Boolean> excused(
-      Throwable failure, Generation served, Optional<Event> awaited) {
-    var cause = Causes.unwrapped(failure);
+      Throwable failure, Build served, Optional<Event> awaited) {
+    var cause = ExceptionCauses.unwrapped(failure);
     var mayLack =
         oracle.since(served).stream()
             .anyMatch(
@@ -147,8 +147,8 @@ final class LedgerReads {
         : CompletableFuture.failedStage(failure);
   }
 
-  private boolean hasSkippedUpTo(Event event, Generation generation) {
-    return history.upTo(event.ref).anyMatch(generation.skipped::contains);
+  private boolean hasSkippedUpTo(Event event, Build build) {
+    return history.upTo(event.ref).anyMatch(build.skipped::contains);
   }
 
   private void readRows(Consumer<Map<String, Ledger>> check) {
@@ -170,11 +170,11 @@ final class LedgerReads {
 
   /** An event may be absent only if a generation has skipped it or could not get it. */
   private void requireAll(
-      String read, Collection<Event> events, Map<String, Ledger> rows, Generation served) {
-    var generations = oracle.since(served);
+      String read, Collection<Event> events, Map<String, Ledger> rows, Build served) {
+    var builds = oracle.since(served);
     for (var event : events) {
       if (!rows.getOrDefault(event.ref.id(), Ledger.EMPTY).numbers().contains(event.ref.number())
-          && generations.stream()
+          && builds.stream()
               .noneMatch(
                   it ->
                       it.skipped.contains(event)
@@ -319,7 +319,8 @@ final class LedgerReads {
               try {
                 if (failure == null) {
                   check.accept(answer);
-                } else if (!(expectsFaults && Causes.unwrapped(failure) instanceof RaftException)) {
+                } else if (!(expectsFaults
+                    && ExceptionCauses.unwrapped(failure) instanceof RaftException)) {
                   throw new AssertionError(
                       question + " on " + host + " has failed: " + failure, failure);
                 }

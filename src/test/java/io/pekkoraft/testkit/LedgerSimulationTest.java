@@ -15,7 +15,7 @@ class LedgerSimulationTest {
   @Test
   @DisplayName("paused projections get the events that were deleted meanwhile, and no query does")
   void shortPause() {
-    LedgerStories.shortPause(2);
+    LedgerScenarios.shortPause(2);
   }
 
   @Test
@@ -23,56 +23,56 @@ class LedgerSimulationTest {
   @DisplayName(
       "a deletion waits for half of erase-within, and the view then says that it has a gap")
   void longPause() {
-    LedgerStories.longPause(1);
+    LedgerScenarios.longPause(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a paused rebuild does not prolong the wait of a deletion")
   void longPauseInRebuild() {
-    LedgerStories.longPauseInRebuild(2);
+    LedgerScenarios.longPauseInRebuild(2);
   }
 
   @Test
   @FullTier
   @DisplayName("idle instances, deletions that wait, and the status append nothing to the logs")
   void idle() {
-    LedgerStories.idle(2);
+    LedgerScenarios.idle(2);
   }
 
   @Test
   @FullTier
   @DisplayName("the number of instances rises and falls, and no event is lost or counted twice")
   void rescaling() {
-    LedgerStories.rescaling(2);
+    LedgerScenarios.rescaling(2);
   }
 
   @Test
   @FullTier
   @DisplayName("an older release drops nothing that a newer one has written, and no query fails")
   void secondRelease() {
-    LedgerStories.secondRelease(1);
+    LedgerScenarios.secondRelease(1);
   }
 
   @Test
   @FullTier
   @DisplayName("readers see neither a failure nor an older state while the view is rebuilt")
   void rebuilds() {
-    LedgerStories.rebuilds(2);
+    LedgerScenarios.rebuilds(2);
   }
 
   @Test
   @FullTier
   @DisplayName("a rebuild has nothing of the entities that were deleted before it, and is complete")
   void rebuildAfterDeletedEntities() {
-    LedgerStories.rebuildAfterDeletedEntities(2);
+    LedgerScenarios.rebuildAfterDeletedEntities(2);
   }
 
   @Test
   @FullTier
   @DisplayName("a view lacks exactly the events on its list of skipped ones")
   void badEvents() {
-    LedgerStories.badEvents(1);
+    LedgerScenarios.badEvents(1);
   }
 
   @Test

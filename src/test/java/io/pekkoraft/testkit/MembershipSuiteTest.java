@@ -33,8 +33,8 @@ class MembershipSuiteTest {
   private static final PeerId P4 = PeerId.of("p4");
   private static final PeerId P5 = PeerId.of("p5");
 
-  private static void overSeeds(int peers, Consumer<Cluster> story) {
-    Simulation.of(CountingStateMachine::new).peers(peers).overSeeds(SEEDS, story);
+  private static void overSeeds(int peers, Consumer<Cluster> scenario) {
+    Simulation.of(CountingStateMachine::new).peers(peers).overSeeds(SEEDS, scenario);
   }
 
   private static void runMillis(Cluster cluster, long millis) {

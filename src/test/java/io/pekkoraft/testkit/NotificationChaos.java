@@ -75,7 +75,7 @@ public final class NotificationChaos implements Chaos.Workload {
 
     // No outage is as long as the timeout, so only a gap may end a subscription that is open.
     var failures =
-        resuming.stream().flatMap(each -> NotificationStories.reasonOf(each).stream()).toList();
+        resuming.stream().flatMap(each -> NotificationScenarios.reasonOf(each).stream()).toList();
     assertThat(failures).allMatch(reason -> reason == Reason.VALUES_DISCARDED && !keepsAll);
     return new Result(
         resuming.stream().mapToInt(each -> each.values().size()).sum(), failures.size());

@@ -17,99 +17,99 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class NotificationSimulationTest {
-  private static void overSeeds(LongConsumer story) {
-    LongStream.rangeClosed(1, Seeds.count(4)).forEach(story);
+  private static void overSeeds(LongConsumer scenario) {
+    LongStream.rangeClosed(1, Seeds.count(4)).forEach(scenario);
   }
 
   @Test
   @DisplayName("a late reply repeats no value")
   void lateReply() {
-    overSeeds(NotificationStories::lateReply);
+    overSeeds(NotificationScenarios::lateReply);
   }
 
   @Test
   @DisplayName(
       "a subscriber follows the leader, so it gets a value as soon as the proposer gets its reply")
   void followsTheLeader() {
-    overSeeds(NotificationStories::followsTheLeader);
+    overSeeds(NotificationScenarios::followsTheLeader);
   }
 
   @Test
   @DisplayName("a subscriber leaves a leader that is cut off")
   void leaderIsCutOff() {
-    overSeeds(NotificationStories::leaderIsCutOff);
+    overSeeds(NotificationScenarios::leaderIsCutOff);
   }
 
   @Test
   @DisplayName("a subscriber that can't reach the leader stays with a follower")
   void leaderIsUnreachable() {
-    overSeeds(NotificationStories::leaderIsUnreachable);
+    overSeeds(NotificationScenarios::leaderIsUnreachable);
   }
 
   @Test
   @DisplayName("a restart from snapshots fails only the subscriber that has missed a value")
   void restartFromSnapshots() {
-    overSeeds(NotificationStories::restartFromSnapshots);
+    overSeeds(NotificationScenarios::restartFromSnapshots);
   }
 
   @Test
   @DisplayName("a replay after a restart repeats no value, and makes old values available again")
   void replay() {
-    overSeeds(NotificationStories::replay);
+    overSeeds(NotificationScenarios::replay);
   }
 
   @Test
   @DisplayName("a peer that installs a snapshot does not let its subscriber skip values")
   void snapshotUnderSubscriber() {
-    overSeeds(NotificationStories::snapshotUnderSubscriber);
+    overSeeds(NotificationScenarios::snapshotUnderSubscriber);
   }
 
   @Test
   @DisplayName("one peer's gap is no error while another peer has the values")
   void onePeerHasTheValues() {
-    overSeeds(NotificationStories::onePeerHasTheValues);
+    overSeeds(NotificationScenarios::onePeerHasTheValues);
   }
 
   @Test
   @DisplayName("a subscriber that is too slow gets an error, and the others go on")
   void tooSlow() {
-    overSeeds(NotificationStories::tooSlow);
+    overSeeds(NotificationScenarios::tooSlow);
   }
 
   @Test
   @DisplayName("subscribers of an idle group do not fail, and get its next values at once")
   void idleGroup() {
-    overSeeds(NotificationStories::idleGroup);
+    overSeeds(NotificationScenarios::idleGroup);
   }
 
   @Test
   @DisplayName("a subscription outlives all peers with which it began")
   void replacedPeers() {
-    overSeeds(NotificationStories::replacedPeers);
+    overSeeds(NotificationScenarios::replacedPeers);
   }
 
   @Test
   @DisplayName("a subscription fails when the group has had no quorum for its timeout")
   void noQuorum() {
-    overSeeds(NotificationStories::noQuorum);
+    overSeeds(NotificationScenarios::noQuorum);
   }
 
   @Test
   @DisplayName("a subscription fails when the group has another id")
   void otherGroup() {
-    overSeeds(NotificationStories::otherGroup);
+    overSeeds(NotificationScenarios::otherGroup);
   }
 
   @Test
   @DisplayName("an index is refused if the group lacks it, and not if one peer does")
   void indexBeyondPeer() {
-    overSeeds(NotificationStories::indexBeyondPeer);
+    overSeeds(NotificationScenarios::indexBeyondPeer);
   }
 
   @Test
   @DisplayName("a peer refuses a subscriber beyond its limit, and serves the others")
   void tooManySubscribers() {
-    overSeeds(NotificationStories::tooManySubscribers);
+    overSeeds(NotificationScenarios::tooManySubscribers);
   }
 
   @Test

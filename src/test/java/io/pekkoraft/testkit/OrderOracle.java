@@ -24,7 +24,7 @@ final class OrderOracle {
     this.hosts = hosts;
   }
 
-  /** The story changes no clock. */
+  /** The scenario changes no clock. */
   void expectOneClock() {
     hasOneClock = true;
   }

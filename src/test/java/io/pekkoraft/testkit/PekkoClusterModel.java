@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.cluster.downing.Downing;
-import io.pekkoraft.internal.cluster.downing.Members;
+import io.pekkoraft.internal.cluster.downing.ClusterMembers;
+import io.pekkoraft.internal.cluster.downing.DowningExtension;
 import io.pekkoraft.internal.cluster.downing.rules.MemberState;
 import io.pekkoraft.internal.cluster.downing.rules.MemberState.Status;
 import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
@@ -25,7 +25,7 @@ import org.apache.pekko.actor.Address;
  * <p>It requires the promise of that downing: a member has stopped before the others down it, and
  * before they found another cluster.
  */
-final class PekkoClusterModel implements PekkoCluster, Members {
+final class PekkoClusterModel implements PekkoCluster, ClusterMembers {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
   private static final long HEARTBEAT_TIMEOUT_NANOS = Duration.ofMillis(4500).toNanos();
 
@@ -244,7 +244,8 @@ final class PekkoClusterModel implements PekkoCluster, Members {
     joinTargets = nodes;
     if (cluster.isEmpty() && nodes.equals(List.of(address))) {
       hosts.running().stream()
-          .filter(other -> Downing.get(other.process().system()).remainingLease().isPresent())
+          .filter(
+              other -> DowningExtension.get(other.process().system()).remainingLease().isPresent())
           .filter(other -> other.isGivenUp() == host.isGivenUp())
           .forEach(
               holder -> holder.cluster().requireStopped(host + " founds a second Pekko Cluster"));

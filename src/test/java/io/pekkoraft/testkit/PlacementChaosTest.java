@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the placement in the simulator. The {@link AvailabilityOracle} watches each story. */
+/** Runs the placement in the simulator. The {@link AvailabilityOracle} watches each scenario. */
 @Tag("simulated")
 @Slow
 class PlacementChaosTest {
@@ -195,20 +195,20 @@ class PlacementChaosTest {
   @CsvSource({"a, b, 1", "b, a, 1", "a, b, 3", "b, a, 3"})
   @DisplayName("the groups form although their founders have saved two different first tables")
   void twoFirstTables(String firstId, String secondId, int groups) {
-    FoundingStories.twoFirstTables(1, firstId, secondId, groups);
+    FoundingScenarios.twoFirstTables(1, firstId, secondId, groups);
   }
 
   @Test
   @DisplayName(
       "a restarted majority founds a cluster only after the lease of the last member has expired")
   void majorityRestarts() {
-    FoundingStories.majorityRestarts(1);
+    FoundingScenarios.majorityRestarts(1);
   }
 
   @Test
   @DisplayName("a new member uses the store only when the founder of a later cluster would know it")
   void newMemberWrites() {
-    FoundingStories.newMemberWrites(1);
+    FoundingScenarios.newMemberWrites(1);
   }
 
   @Test
@@ -216,14 +216,14 @@ class PlacementChaosTest {
       "two of three nodes that return with new addresses discover each other, serve and found a"
           + " cluster")
   void twoReturnWithNewAddresses() {
-    FoundingStories.twoReturnWithNewAddresses(1);
+    FoundingScenarios.twoReturnWithNewAddresses(1);
   }
 
   @Test
   @DisplayName(
       "a first seed node that has lost its disk founds no cluster, and is evicted if made to")
   void emptyFirstSeedIsCutOff() {
-    FoundingStories.emptyFirstSeedIsCutOff(1);
+    FoundingScenarios.emptyFirstSeedIsCutOff(1);
   }
 
   @Test

@@ -4,8 +4,8 @@ import io.pekkoraft.internal.core.common.clock.ClusterClockTest;
 import io.pekkoraft.internal.core.raft.wal.JournalCrashTest;
 import io.pekkoraft.internal.recovery.archive.ArchiveChaosTest;
 import io.pekkoraft.internal.recovery.archive.ArchiveSimulation;
-import io.pekkoraft.internal.store.replica.StoreStories;
-import io.pekkoraft.internal.store.writer.FencingStories;
+import io.pekkoraft.internal.store.replica.StoreScenarios;
+import io.pekkoraft.internal.store.writer.FencingScenarios;
 import io.pekkoraft.lock.LockChaos;
 import java.time.Duration;
 import org.junit.jupiter.api.function.ThrowingConsumer;
@@ -20,25 +20,25 @@ enum RandomSimulation {
   /** A plain group with subscribers and a leader's actor. */
   NOTIFICATIONS(2, NotificationChaos::run),
   WAL(1, JournalCrashTest::chaos),
-  STORE(1, StoreStories::chaos),
-  FENCING(1, FencingStories::chaos),
+  STORE(1, StoreScenarios::chaos),
+  FENCING(1, FencingScenarios::chaos),
   CLOCK(1, ClusterClockTest::randomFaults),
-  DOWNING(1, DowningStories::chaos),
+  DOWNING(1, DowningScenarios::chaos),
 
   // These run whole nodes.
-  JOURNAL(4, JournalStories::chaos),
-  HELD_DELETIONS(1, JournalStories::heldDeletions),
+  JOURNAL(4, JournalScenarios::chaos),
+  HELD_DELETIONS(1, JournalScenarios::heldDeletions),
   PLACEMENT(4, PlacementChaos::run),
   MACHINE_GROUP(2, PlacementChaos::runWithMachine),
   VIEWS(4, ViewChaos::run),
   SHELVES(2, ShelfLoad::chaos),
-  UPKEEP(3, UpkeepStories::chaos),
+  UPKEEP(3, UpkeepScenarios::chaos),
   LEDGERS(4, LedgerChaos::run),
   CUSTOMER_VIEWS(4, CustomerViewChaos::run),
-  ARCHIVE_ON_HOSTS(3, ArchiveStories::chaos),
-  LOST_QUORUM(3, RecoveryStories::chaos),
-  REPAIR_COMMANDS(2, RepairCommandStories::chaos),
-  CLOSING(1, StopStories::chaos),
+  ARCHIVE_ON_HOSTS(3, ArchiveScenarios::chaos),
+  LOST_QUORUM(3, RecoveryScenarios::chaos),
+  REPAIR_COMMANDS(2, RepairCommandScenarios::chaos),
+  CLOSING(1, StopScenarios::chaos),
   DISASTERS(4, DisasterChaos::run),
 
   ARCHIVE(3, seed -> ArchiveSimulation.run(seed, seed % 2 == 0 ? 3 : 1, Duration.ofHours(10))),
@@ -47,11 +47,11 @@ enum RandomSimulation {
   /** A search divides its time in this proportion. */
   final int weight;
 
-  private final ThrowingConsumer<Long> story;
+  private final ThrowingConsumer<Long> scenario;
 
-  RandomSimulation(int weight, ThrowingConsumer<Long> story) {
+  RandomSimulation(int weight, ThrowingConsumer<Long> scenario) {
     this.weight = weight;
-    this.story = story;
+    this.scenario = scenario;
   }
 
   /**
@@ -63,7 +63,7 @@ enum RandomSimulation {
       Watchdog.runSeed(
           command,
           () -> {
-            story.accept(seed);
+            scenario.accept(seed);
             return null;
           });
     } catch (Throwable failure) {

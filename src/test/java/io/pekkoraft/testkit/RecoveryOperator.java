@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,8 +40,8 @@ final class RecoveryOperator {
     this.oracle = new RecoveryOracle(hosts);
   }
 
-  /** Runs a story on a cluster that serves, and checks the oracle's rules afterwards. */
-  static Hosts run(long seed, int count, int groups, Consumer<RecoveryOperator> story) {
+  /** Runs a scenario on a cluster that serves, and checks the oracle's rules afterwards. */
+  static Hosts run(long seed, int count, int groups, Consumer<RecoveryOperator> scenario) {
     return Hosts.run(
         seed,
         count,
@@ -51,7 +51,7 @@ final class RecoveryOperator {
           var operator = new RecoveryOperator(hosts);
           operator.oracle.awaitService();
           hosts.awaitNoProblem();
-          story.accept(operator);
+          scenario.accept(operator);
           operator.oracle.finish();
         });
   }
@@ -119,7 +119,7 @@ final class RecoveryOperator {
             (done, failure) -> {
               if (failure == null) {
                 oracle.succeeded(confirmation);
-              } else if (Causes.reasonOf(failure).contains("Nothing was changed")) {
+              } else if (ExceptionCauses.reasonOf(failure).contains("Nothing was changed")) {
                 oracle.rejected(confirmation);
               }
             });
@@ -135,7 +135,8 @@ final class RecoveryOperator {
     hosts.world().runUntil(() -> request.isDone() || !process.isAlive(), deadline.toNanos());
     var outcome =
         request
-            .handle((result, failure) -> failure == null ? "done" : Causes.reasonOf(failure))
+            .handle(
+                (result, failure) -> failure == null ? "done" : ExceptionCauses.reasonOf(failure))
             .getNow("no answer");
     hosts.note(process, () -> "OPERATOR " + command + ": " + outcome);
     return Optional.ofNullable(request.exceptionally(failure -> null).getNow(null));

@@ -15,87 +15,87 @@ class RecoverySimulationTest {
   @Test
   @DisplayName("a recovery from a lagging replica loses only the writes that its plan announces")
   void laggingSurvivor() {
-    RecoveryStories.laggingSurvivor(1);
+    RecoveryScenarios.laggingSurvivor(1);
   }
 
   @Test
   @DisplayName("a recovery rejects an outdated plan, and nodes that still answer")
   void outdatedPlan() {
-    RecoveryStories.outdatedPlan(1);
+    RecoveryScenarios.outdatedPlan(1);
   }
 
   @Test
   @DisplayName("the empty replica of an unfinished move does not block the recovery of its group")
   void moveWithoutQuorum() {
-    RecoveryStories.moveWithoutQuorum(1);
+    RecoveryScenarios.moveWithoutQuorum(1);
   }
 
   @Test
   @DisplayName("the target of an unfinished move does not block the recovery after its restart")
   void restartedMoveTarget() {
-    RecoveryStories.restartedMoveTarget(1);
+    RecoveryScenarios.restartedMoveTarget(1);
   }
 
   @Test
   @DisplayName("the time in a plan ignores the uncommitted writes of a deposed leader")
   void deposedSurvivor() {
-    RecoveryStories.deposedSurvivor(1);
+    RecoveryScenarios.deposedSurvivor(1);
   }
 
   @Test
   @DisplayName("a group continues from the remaining replica with the newest data")
   void unequalSurvivors() {
-    RecoveryStories.unequalSurvivors(1);
+    RecoveryScenarios.unequalSurvivors(1);
   }
 
   @Test
   @DisplayName("a second recovery continues from an outdated replica if the founder is lost")
   void founderIsLost() {
-    RecoveryStories.founderIsLost(1);
+    RecoveryScenarios.founderIsLost(1);
   }
 
   @Test
   @DisplayName("empty seed nodes create no second store beside a node that still has its data")
   void allSeedsAreEmptied() {
-    RecoveryStories.allSeedsAreEmptied(1);
+    RecoveryScenarios.allSeedsAreEmptied(1);
   }
 
   @Test
   @DisplayName("nodes that a recovery has given up are refused when they return")
   void lostNodesReturn() {
-    RecoveryStories.lostNodesReturn(1);
+    RecoveryScenarios.lostNodesReturn(1);
   }
 
   @Test
   @FullTier
   @DisplayName("the guide restores service after random recoveries, and the seed replays the run")
   void randomRecoveries() {
-    assertThat(RecoveryStories.chaos(3).hash()).isEqualTo(RecoveryStories.chaos(3).hash());
+    assertThat(RecoveryScenarios.chaos(3).hash()).isEqualTo(RecoveryScenarios.chaos(3).hash());
   }
 
   @Test
   @DisplayName("a deletion skips an entity that was written after its preview")
   void writtenMeanwhile() {
-    RepairCommandStories.writtenMeanwhile(1);
+    RepairCommandScenarios.writtenMeanwhile(1);
   }
 
   @Test
   @DisplayName("no snapshot includes a replaced event, and an erasure removes its old payload")
   void lateSnapshot() {
-    RepairCommandStories.lateSnapshot(1);
+    RepairCommandScenarios.lateSnapshot(1);
   }
 
   @Test
   @DisplayName("a snapshot that an entity needs is not dropped, and an undeletion brings it back")
   void neededSnapshot() {
-    RepairCommandStories.neededSnapshot(1);
+    RepairCommandScenarios.neededSnapshot(1);
   }
 
   @Test
   @FullTier
   @DisplayName("random repairs change exactly what they say, and the seed replays the run")
   void randomRepairs() {
-    assertThat(RepairCommandStories.chaos(1).hash())
-        .isEqualTo(RepairCommandStories.chaos(1).hash());
+    assertThat(RepairCommandScenarios.chaos(1).hash())
+        .isEqualTo(RepairCommandScenarios.chaos(1).hash());
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.internal.store.EntityInventory;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
@@ -7,7 +8,6 @@ import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
-import io.pekkoraft.internal.store.Inventory;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.StateRecord;
 import io.pekkoraft.internal.store.TestEvents;
@@ -119,7 +119,7 @@ final class RepairLoad {
                         }));
   }
 
-  private CompletableFuture<Void> saveSnapshot(Host host, Inventory entity, EventPage page) {
+  private CompletableFuture<Void> saveSnapshot(Host host, EntityInventory entity, EventPage page) {
     var text =
         page.events().stream()
             .map(it -> StoredEntity.markOf(it.payload()))

@@ -2,19 +2,19 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Namespace;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
-import io.pekkoraft.internal.ops.repair.Cleanup;
 import io.pekkoraft.internal.ops.repair.CleanupRun;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.EventReplacement;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.ops.repair.RepairReport.Status;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Undelete;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
 import java.time.Duration;
@@ -34,8 +34,8 @@ import java.util.stream.Collectors;
  * commands of {@code ctl}, and tell the {@link RepairOracle} what was confirmed and reported.
  *
  * <p>That code blocks a thread of the node, and the simulator has only one thread. So it runs in
- * the story instead, with a client that sends each request from the serving process, and runs the
- * simulation until the reply arrives. If that process ends, the command fails at that request.
+ * the scenario instead, with a client that sends each request from the serving process, and runs
+ * the simulation until the reply arrives. If that process ends, the command fails at that request.
  */
 final class RepairOperator {
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
@@ -49,7 +49,7 @@ final class RepairOperator {
   private Runnable beforeWrite = () -> {};
 
   /** A preview, with the entities as they were when it was shown. */
-  record Preview(Cleanup cleanup, RepairReport report, Map<String, StoredEntity> entities) {}
+  record Preview(CleanupScope cleanup, RepairReport report, Map<String, StoredEntity> entities) {}
 
   private RepairOperator(Hosts hosts) {
     this.hosts = hosts;
@@ -59,8 +59,8 @@ final class RepairOperator {
     files.expectFaults(); // Only a requested erasure is checked here, and no deadline.
   }
 
-  /** Runs a story on three hosts, and compares their replicas afterwards. */
-  static Hosts run(long seed, int groups, Consumer<RepairOperator> story) {
+  /** Runs a scenario on three hosts, and compares their replicas afterwards. */
+  static Hosts run(long seed, int groups, Consumer<RepairOperator> scenario) {
     return Hosts.run(
         seed,
         3,
@@ -68,7 +68,7 @@ final class RepairOperator {
         hosts -> {
           var operator = new RepairOperator(hosts);
           hosts.settle();
-          story.accept(operator);
+          scenario.accept(operator);
           operator.load.stop();
           hosts.settle();
           operator.oracle.requireEqualReplicas();
@@ -103,7 +103,7 @@ final class RepairOperator {
     }
 
     @Override
-    public CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout) {
+    public CompletionStage<DeletionHolds> holds(boolean mayBeStale, Duration timeout) {
       return runOn(process, () -> client.holds(mayBeStale, timeout));
     }
   }
@@ -147,11 +147,11 @@ final class RepairOperator {
   }
 
   /** The check for entities in use asks Cluster Sharding, which simulated hosts do not run. */
-  private static CleanupRun runOf(Host server, Cleanup cleanup, EntityChanges store) {
+  private static CleanupRun runOf(Host server, CleanupScope cleanup, EntityChanges store) {
     return new CleanupRun(server.process().system(), cleanup, store, (entities, timeout) -> {});
   }
 
-  Optional<Preview> preview(Host server, Cleanup cleanup) {
+  Optional<Preview> preview(Host server, CleanupScope cleanup) {
     return command(
             server,
             "previews " + cleanup,
@@ -255,9 +255,10 @@ final class RepairOperator {
                 "erases",
                 store -> {
                   var erasure = nodeOf(server).maintenance().erasure();
-                  Stages.await(runOn(process, () -> erasure.begin(request)));
+                  CompletionStages.await(runOn(process, () -> erasure.begin(request)));
                   while (hosts.time().compareTo(deadline) < 0) {
-                    var progress = Stages.await(runOn(process, () -> erasure.progress(request)));
+                    var progress =
+                        CompletionStages.await(runOn(process, () -> erasure.progress(request)));
                     if (progress.remaining().isEmpty()) {
                       return true;
                     }

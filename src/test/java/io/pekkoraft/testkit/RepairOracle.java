@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.ops.repair.Cleanup;
-import io.pekkoraft.internal.ops.repair.Cleanup.Data;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
+import io.pekkoraft.internal.ops.repair.CleanupScope.Data;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport.Change;
 import io.pekkoraft.internal.store.EventRecord;
@@ -178,7 +178,7 @@ final class RepairOracle {
    *
    * @param previewed the entity at the time of the preview
    */
-  Permit permitCleanup(Change change, StoredEntity previewed, Cleanup cleanup) {
+  Permit permitCleanup(Change change, StoredEntity previewed, CleanupScope cleanup) {
     var events = numbersIn(EVENTS, change.description());
     var snapshots = numbersIn(SNAPSHOTS, change.description());
     Predicate<StoredEntity.Item> isNamed =

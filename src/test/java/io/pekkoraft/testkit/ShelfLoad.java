@@ -63,14 +63,14 @@ public final class ShelfLoad {
         .forEach(it -> new ProjectionDaemon(hosts, hosts.host(1 + it), host -> instance(it, host)));
   }
 
-  private static Hosts run(long seed, int groups, Consumer<ShelfLoad> story) {
+  private static Hosts run(long seed, int groups, Consumer<ShelfLoad> scenario) {
     return Hosts.run(
         seed,
         3,
         groups,
         hosts -> {
           var load = new ShelfLoad(hosts);
-          story.accept(load);
+          scenario.accept(load);
           load.finish();
         });
   }

@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.group.FounderStorage;
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
@@ -12,10 +12,10 @@ import io.pekkoraft.internal.recovery.archive.RestoreSource;
 import io.pekkoraft.internal.recovery.archive.SingleBackup;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
-import io.pekkoraft.internal.recovery.standby.Coordination;
 import io.pekkoraft.internal.recovery.standby.LocalRestore;
 import io.pekkoraft.internal.recovery.standby.Promotion;
 import io.pekkoraft.internal.recovery.standby.Standby;
+import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
 import io.pekkoraft.internal.recovery.standby.StandbyStatus;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -196,7 +196,7 @@ final class SimulatedStandby {
                   own::print,
                   progress -> {}));
       try {
-        while (!restore.step().equals(Job.Next.END)) {
+        while (!restore.step().equals(BackgroundJob.Next.END)) {
           own.sleep(Duration.ofMillis(1));
           own.crashPoint();
         }
@@ -211,7 +211,7 @@ final class SimulatedStandby {
       var standby =
           new Standby(
               sourceFor(own),
-              new Coordination(source.connect(own, coordination, INTERLEAVING_OF_NODES)),
+              new StandbyCoordination(source.connect(own, coordination, INTERLEAVING_OF_NODES)),
               new Standby.Options(directory.path(), node, "", NODES, target, point(), eraseWithin),
               new Standby.Environment(
                   directory.files(),
@@ -221,7 +221,7 @@ final class SimulatedStandby {
                   own::print,
                   progress -> {}));
       try {
-        while (standby.step() instanceof Job.Next.After next) {
+        while (standby.step() instanceof BackgroundJob.Next.After next) {
           // Even a busy node takes some time, so that an endless loop does not stop the world.
           own.sleep(next.delay().plusMillis(1));
           if (isInterrupted) {
@@ -321,13 +321,13 @@ final class SimulatedStandby {
     hosts.record("OPERATOR backup promote " + this + (isForced ? " --force" : ""));
     var startedAt = hosts.wallTime();
     var command =
-        new SimulatedCommand<Coordination.Decision>(
+        new SimulatedCommand<StandbyCoordination.Decision>(
             hosts,
             name + "-promote",
             own ->
                 new Promotion(
                         new Archive(source.connect(own, source.archive.store(), 1)),
-                        new Coordination(source.connect(own, coordination, 1)),
+                        new StandbyCoordination(source.connect(own, coordination, 1)),
                         own.clock(),
                         () -> own.sleep(PROMOTION_PAUSE))
                     .run(isForced));
@@ -352,7 +352,7 @@ final class SimulatedStandby {
   }
 
   /** The values behind the lines that {@code backup promote} prints. */
-  private DisasterOracle.Report reportOf(Coordination.Decision decision, Instant startedAt) {
+  private DisasterOracle.Report reportOf(StandbyCoordination.Decision decision, Instant startedAt) {
     var state = decision.state();
     return new DisasterOracle.Report(
         startedAt,
@@ -370,7 +370,7 @@ final class SimulatedStandby {
     try {
       return Optional.of(
           StandbyStatus.read(
-              new Coordination(coordination),
+              new StandbyCoordination(coordination),
               new Archive(source.archive.store()),
               hosts.wallTime()));
     } catch (BackupException e) {

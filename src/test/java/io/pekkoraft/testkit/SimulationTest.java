@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @Tag("simulated")
 @Slow
 class SimulationTest {
-  private static Simulation.Run story(long seed) {
+  private static Simulation.Run scenario(long seed) {
     return Simulation.of(CountingStateMachine::new)
         .peers(5)
         .seed(seed)
@@ -32,22 +32,22 @@ class SimulationTest {
    * process.
    */
   public static void main(String[] args) {
-    System.out.println("hash " + story(7).hash());
+    System.out.println("hash " + scenario(7).hash());
   }
 
   @Test
   @DisplayName("one seed always gives the same run, and another seed a different one")
   void deterministic() {
-    var first = story(7);
-    assertThat(story(7)).isEqualTo(first);
-    assertThat(story(8).hash()).isNotEqualTo(first.hash());
+    var first = scenario(7);
+    assertThat(scenario(7)).isEqualTo(first);
+    assertThat(scenario(8).hash()).isNotEqualTo(first.hash());
   }
 
   @Test
   @FullTier
   @DisplayName("one seed gives the same run in another process, which uses the replicated journal")
   void deterministicOverProcesses() throws Exception {
-    assertThat(outputOf(SimulationTest.class, 1)).contains("hash " + story(7).hash());
+    assertThat(outputOf(SimulationTest.class, 1)).contains("hash " + scenario(7).hash());
   }
 
   private static String outputOf(Class<?> program, int compilerLevel) throws Exception {

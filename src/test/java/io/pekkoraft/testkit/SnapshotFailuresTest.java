@@ -34,12 +34,12 @@ class SnapshotFailuresTest {
           .formatted(ENTRIES_PER_SNAPSHOT, ENTRIES_PER_SNAPSHOT);
 
   private static List<Simulation.Run> overSeeds(
-      int peers, String settings, Consumer<Cluster> story) {
+      int peers, String settings, Consumer<Cluster> scenario) {
     return Simulation.of(CountingStateMachine::new)
         .peers(peers)
         .settings(SNAPSHOT_SETTINGS)
         .settings(settings)
-        .overSeeds(SEEDS, story);
+        .overSeeds(SEEDS, scenario);
   }
 
   private static PeerId follower(Cluster cluster) {

@@ -12,25 +12,25 @@ class StopSimulationTest {
   @Test
   @DisplayName("a node that was down during the closing is never elected")
   void absentNode() {
-    StopStories.absentNode(1);
+    StopScenarios.absentNode(1);
   }
 
   @Test
   @DisplayName("a closed cluster stays closed after a loss of power")
   void restart() {
-    StopStories.restart(1);
+    StopScenarios.restart(1);
   }
 
   @Test
   @DisplayName("a closed machine group applies no command and fires no timer")
   void machine() {
-    StopStories.machine(1);
+    StopScenarios.machine(1);
   }
 
   @Test
   @DisplayName(
       "faults during the closing leave no wrong final segment, and the cluster can be opened")
   void chaos() {
-    StopStories.chaos(1);
+    StopScenarios.chaos(1);
   }
 }

@@ -51,7 +51,7 @@ final class UpkeepLoad {
   }
 
   /** An odd seed has one group, and an even one two. */
-  static Hosts run(long seed, int count, Consumer<UpkeepLoad> story) {
+  static Hosts run(long seed, int count, Consumer<UpkeepLoad> scenario) {
     return Hosts.run(
         seed,
         count,
@@ -61,7 +61,7 @@ final class UpkeepLoad {
               "pekko-raft { event-store { erase-within = %ds, scrub.interval = %ds }, placement.lost-after = 1h }"
                   .formatted(ERASE_WITHIN.toSeconds(), SCRUB_INTERVAL.toSeconds()));
           hosts.settle();
-          story.accept(new UpkeepLoad(hosts));
+          scenario.accept(new UpkeepLoad(hosts));
         });
   }
 
@@ -144,7 +144,7 @@ final class UpkeepLoad {
         replica ->
             SimulatedStore.DIRECTORY
                 .resolve(replica.group() + "." + replica.peer())
-                .resolve(Long.toString(replica.generation())));
+                .resolve(Long.toString(replica.databaseNumber())));
   }
 
   /** Flips a bit in a table of the first group. */
@@ -206,12 +206,13 @@ final class UpkeepLoad {
   }
 
   /** Requires that a host replaces a generation of its replica, and is found sound afterwards. */
-  void awaitRefill(Host host, long generation) {
+  void awaitRefill(Host host, long databaseNumber) {
     awaitSlowly(
         host + " has found its damage, and is refilled",
         () -> {
           try {
-            return read(host, it -> it.generation() != generation && it.stored().lastBatch() > 0);
+            return read(
+                host, it -> it.databaseNumber() != databaseNumber && it.stored().lastBatch() > 0);
           } catch (CompletionException hasStopped) {
             return false;
           }

@@ -15,85 +15,85 @@ class UpkeepSimulationTest {
   @Test
   @DisplayName("the scrub finds a flipped bit, and only that replica is refilled")
   void flippedBit() {
-    UpkeepStories.flippedBit(2);
+    UpkeepScenarios.flippedBit(2);
   }
 
   @Test
   @DisplayName("only a majority outvotes a replica, whose files then stay until an erasure")
   void divergence() {
-    UpkeepStories.divergence(1);
+    UpkeepScenarios.divergence(1);
   }
 
   @Test
   @DisplayName("the files of a damaged replica stay while its group has no sound quorum")
   void lastCopies() {
-    UpkeepStories.lastCopies(1);
+    UpkeepScenarios.lastCopies(1);
   }
 
   @Test
   @DisplayName("an erasure keeps its deadline while a follower is down, which erases on its return")
   void followerIsDown() {
-    UpkeepStories.followerIsDown(1);
+    UpkeepScenarios.followerIsDown(1);
   }
 
   @Test
   @DisplayName("an erasure waits for checkpoints, and ends them in its last quarter")
   void checkpoints() {
-    UpkeepStories.checkpoints(1);
+    UpkeepScenarios.checkpoints(1);
   }
 
   @Test
   @DisplayName("an erasure rewrites a replica only when the older views have ended")
   void openView() {
-    UpkeepStories.openView(1);
+    UpkeepScenarios.openView(1);
   }
 
   @Test
   @DisplayName("an erasure deletes an unfinished copy that stands still")
   void abandonedCopy() {
-    UpkeepStories.abandonedCopy(1);
+    UpkeepScenarios.abandonedCopy(1);
   }
 
   @Test
   @DisplayName("an erasure ends an unfinished copy whose first bytes are still under way")
   void lateCopy() {
-    UpkeepStories.lateCopy(1);
+    UpkeepScenarios.lateCopy(1);
   }
 
   @Test
   @DisplayName("a node that gets a copy after a requested erasure erases again before it confirms")
   void requestAndCopy() {
-    UpkeepStories.requestAndCopy(1);
+    UpkeepScenarios.requestAndCopy(1);
   }
 
   @Test
   @DisplayName("a requested erasure does not wait for the lease of an abandoned checkpoint")
   void requestAndAbandonedCheckpoint() {
-    UpkeepStories.requestAndAbandonedCheckpoint(1);
+    UpkeepScenarios.requestAndAbandonedCheckpoint(1);
   }
 
   @Test
   @DisplayName("a requested erasure says how long it waits for a stalled copy, and then deletes it")
   void requestAndAbandonedCopy() {
-    UpkeepStories.requestAndAbandonedCopy(1);
+    UpkeepScenarios.requestAndAbandonedCopy(1);
   }
 
   @Test
   @DisplayName("replicas that are at different batches are all found sound")
   void busyScrub() {
-    UpkeepStories.busyScrub(1);
+    UpkeepScenarios.busyScrub(1);
   }
 
   @Test
   @DisplayName("a node erases what a replica has left behind, although no deletion reaches it")
   void movedReplica() {
-    UpkeepStories.movedReplica(1);
+    UpkeepScenarios.movedReplica(1);
   }
 
   @Test
   @FullTier
   @DisplayName("no sound replica is outvoted under random faults, and the seed replays the run")
   void replays() {
-    assertThat(UpkeepStories.chaos(6).hash()).isEqualTo(UpkeepStories.chaos(6).hash());
+    assertThat(UpkeepScenarios.chaos(6).hash()).isEqualTo(UpkeepScenarios.chaos(6).hash());
   }
 }

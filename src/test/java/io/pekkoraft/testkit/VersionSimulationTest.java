@@ -15,92 +15,92 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(WithoutLogging.class)
 @Slow
 class VersionSimulationTest {
-  private static void overSeeds(LongConsumer story) {
-    LongStream.rangeClosed(1, Seeds.count(8)).forEach(story);
+  private static void overSeeds(LongConsumer scenario) {
+    LongStream.rangeClosed(1, Seeds.count(8)).forEach(scenario);
   }
 
   @Test
   @DisplayName("a version comes into effect when all members have it, also the learners")
   void rollingDeployment() {
-    overSeeds(VersionStories::rollingDeployment);
+    overSeeds(VersionScenarios::rollingDeployment);
   }
 
   @Test
   @DisplayName("a member that is down or was rolled back holds the version back")
   void rollbackBeforeRaise() {
-    overSeeds(VersionStories::rollbackBeforeRaise);
+    overSeeds(VersionScenarios::rollbackBeforeRaise);
   }
 
   @Test
   @DisplayName("a peer that is rolled back too late stops applying, says why, and does not lead")
   void rollbackAfterRaise() {
-    overSeeds(VersionStories::rollbackAfterRaise);
+    overSeeds(VersionScenarios::rollbackAfterRaise);
   }
 
   @Test
   @DisplayName("a peer does not load its snapshot of a newer version, and says why")
   void rollbackWithNewerSnapshot() {
-    overSeeds(VersionStories::rollbackWithNewerSnapshot);
+    overSeeds(VersionScenarios::rollbackWithNewerSnapshot);
   }
 
   @Test
   @DisplayName("an outdated peer with the longest log passes it on, and lets another peer lead")
   void outdatedPeerWithLongestLog() {
-    overSeeds(VersionStories::outdatedPeerWithLongestLog);
+    overSeeds(VersionScenarios::outdatedPeerWithLongestLog);
   }
 
   @Test
   @DisplayName("a peer with an outdated state machine does not become a voter")
   void outdatedNewVoter() {
-    overSeeds(VersionStories::outdatedNewVoter);
+    overSeeds(VersionScenarios::outdatedNewVoter);
   }
 
   @Test
   @DisplayName("a new group applies its first command by the version of its founders")
   void newGroup() {
-    overSeeds(VersionStories::newGroup);
+    overSeeds(VersionScenarios::newGroup);
   }
 
   @Test
   @DisplayName("a release that adds the serializer of a notification changes no result")
   void serializerOfNotificationAdded() {
-    overSeeds(HistoryStories::serializerOfNotificationAdded);
+    overSeeds(HistoryScenarios::serializerOfNotificationAdded);
   }
 
   @Test
   @DisplayName("peers wait for the release that adds the serializer of a timer's command")
   void serializerOfTimerAdded() {
-    overSeeds(HistoryStories::serializerOfTimerAdded);
+    overSeeds(HistoryScenarios::serializerOfTimerAdded);
   }
 
   @Test
   @DisplayName("a release may drop a version directly after the next one was put into effect")
   void versionDroppedAfterRaise() {
-    overSeeds(HistoryStories::versionDroppedAfterRaise);
+    overSeeds(HistoryScenarios::versionDroppedAfterRaise);
   }
 
   @Test
   @DisplayName(
       "a peer that would replay a dropped version says so, and takes its leader's snapshot")
   void releaseSkippedByOnePeer() {
-    overSeeds(HistoryStories::releaseSkippedByOnePeer);
+    overSeeds(HistoryScenarios::releaseSkippedByOnePeer);
   }
 
   @Test
   @DisplayName("if no peer implements the version of the log, clients are told which one it is")
   void releaseSkippedByAllPeers() {
-    overSeeds(HistoryStories::releaseSkippedByAllPeers);
+    overSeeds(HistoryScenarios::releaseSkippedByAllPeers);
   }
 
   @Test
   @DisplayName("a leader appends no command and no timer under a version that it has dropped")
   void versionInEffectDropped() {
-    overSeeds(HistoryStories::versionInEffectDropped);
+    overSeeds(HistoryScenarios::versionInEffectDropped);
   }
 
   @Test
   @DisplayName("if all peers are rolled back too late, the error of a client names the version")
   void allPeersRolledBack() {
-    overSeeds(HistoryStories::allPeersRolledBack);
+    overSeeds(HistoryScenarios::allPeersRolledBack);
   }
 }

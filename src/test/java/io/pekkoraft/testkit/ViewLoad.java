@@ -154,12 +154,12 @@ final class ViewLoad {
   }
 
   void rebuild() {
-    var clear = new Clear(Booking.VIEW.name(), oracle.generation(), /* drops= */ false);
+    var clear = new Clear(Booking.VIEW.name(), oracle.buildNumber(), /* drops= */ false);
     hosts.record("the view is rebuilt");
     hosts.repeat(
         "the view is cleared",
         () -> leader().ask(clear),
-        () -> oracle.generation() > clear.generation());
+        () -> oracle.buildNumber() > clear.buildNumber());
   }
 
   /** Of the view's group. */
@@ -192,7 +192,7 @@ final class ViewLoad {
     hosts.await("the event is stored", () -> oracle.lastEventOf(instance) > before);
     var offset = Long.toString(oracle.lastEventOf(instance));
     var key = Integer.toString(instance);
-    leader().ask(new OrderSkip(Booking.VIEW.name(), oracle.generation(), key, offset));
+    leader().ask(new OrderSkip(Booking.VIEW.name(), oracle.buildNumber(), key, offset));
   }
 
   /** Tries to write an event for an instance. The oracle learns whether it is stored. */

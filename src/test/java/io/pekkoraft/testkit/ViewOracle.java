@@ -21,7 +21,7 @@ import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.replica.Mutations.Stamp;
+import io.pekkoraft.internal.store.replica.Mutations.WriteMarker;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import io.pekkoraft.projection.ViewIndex;
 import io.pekkoraft.projection.ViewQuery;
@@ -88,7 +88,7 @@ final class ViewOracle {
     onNextCommit = action;
   }
 
-  private void follow(Mutations write, Stamp stamp) {
+  private void follow(Mutations write, WriteMarker writeMarker) {
     var ofProjections = Mutations.builder();
     write.forEach(
         (key, value) -> {
@@ -107,8 +107,8 @@ final class ViewOracle {
       return;
     }
     store.write(ofProjections.build());
-    if (Offsets.sliceOf(stamp.last()) == Slices.sliceOf(ProjectionIds.idOf(VIEW))) {
-      viewChanged(stamp);
+    if (Offsets.sliceOf(writeMarker.last()) == Slices.sliceOf(ProjectionIds.idOf(VIEW))) {
+      viewChanged(writeMarker);
     } else {
       var published = read(ViewLoad.PUBLISHER.name());
       var offset = offsetIn(published, ViewLoad.PUBLISHER.key());
@@ -116,7 +116,7 @@ final class ViewOracle {
       assertThat(unpublished.headSet(offset, true))
           .as("unprocessed events before a stored offset")
           .isEmpty();
-      requireAfter(offset, stamp);
+      requireAfter(offset, writeMarker);
     }
   }
 
@@ -132,7 +132,7 @@ final class ViewOracle {
     }
   }
 
-  private void viewChanged(Stamp stamp) {
+  private void viewChanged(WriteMarker writeMarker) {
     var before = state;
     state = read(VIEW);
     var expected = expectedRows();
@@ -145,14 +145,14 @@ final class ViewOracle {
             .isEqualTo(Booking.inOrderOf(index, expected));
       }
     }
-    ViewLoad.instances().forEach(instance -> requireAfter(offsetOf(instance), stamp));
+    ViewLoad.instances().forEach(instance -> requireAfter(offsetOf(instance), writeMarker));
     if (!state.offsets().equals(before.offsets())) {
       onNextCommit.run();
       onNextCommit = () -> {};
     }
   }
 
-  private static void requireAfter(long event, Stamp commit) {
+  private static void requireAfter(long event, WriteMarker commit) {
     assertThat(commit.first())
         .as("the offset of a commit, which must follow its events")
         .isGreaterThan(event);
@@ -197,7 +197,7 @@ final class ViewOracle {
 
   /** The offsets of the events on a projection's list of skips. */
   private Set<Long> skipsOf(ProjectionState projection) {
-    var skips = store.execute(new ReadSkips(projection.name(), projection.header().generation()));
+    var skips = store.execute(new ReadSkips(projection.name(), projection.header().buildNumber()));
     for (var skip : skips) {
       assertThat(skip.number().orElseThrow())
           .as("a listed skip, which its stored offset must have passed")
@@ -231,8 +231,8 @@ final class ViewOracle {
     return storedIn(state, Integer.toString(instance)).revision();
   }
 
-  long generation() {
-    return state.header().generation();
+  long buildNumber() {
+    return state.header().buildNumber();
   }
 
   boolean isComplete(ViewIndex<Long, ?> index) {

@@ -15,89 +15,89 @@ class ViewSimulationTest {
   @Test
   @DisplayName("instances that run twice, share rows and fail apply each event once")
   void rivals() {
-    ViewStories.rivals(1);
+    ViewScenarios.rivals(1);
   }
 
   @Test
   @DisplayName("a view commits ten times a second, and at once for a reader on another node")
   void collecting() {
-    ViewStories.collecting(1);
+    ViewScenarios.collecting(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a view has all events but those on its list, also if rivals skip different ones")
   void skippingRivals() {
-    ViewStories.skippingRivals(1);
+    ViewScenarios.skippingRivals(1);
   }
 
   @Test
   @FullTier
   @DisplayName("an unreadable event is listed by the commit that passes it")
   void unreadableEvent() {
-    ViewStories.unreadableEvent(1);
+    ViewScenarios.unreadableEvent(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a commit whose reply is lost takes effect once")
   void lostReply() {
-    ViewStories.lostReply(1);
+    ViewScenarios.lostReply(1);
   }
 
   @Test
   @FullTier
   @DisplayName("an instance that has missed a rebuild changes no row")
   void missedRebuild() {
-    ViewStories.missedRebuild(1);
+    ViewScenarios.missedRebuild(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a slow instance gets its turn at a row that another keeps changing")
   void slowInstance() {
-    ViewStories.slowInstance(1);
+    ViewScenarios.slowInstance(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a new index counts as complete only while it has all rows")
   void newIndex() {
-    ViewStories.newIndex(1);
+    ViewScenarios.newIndex(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a commit follows its events in the one order, also if its clock is behind")
   void skewedClocks() {
-    ViewStories.skewedClocks(1);
+    ViewScenarios.skewedClocks(1);
   }
 
   @Test
   @DisplayName("at 20 events a second, most transactions on followers need no read from the leader")
   void localReadsOfFewEvents() {
-    LocalReadStories.fewEvents(1);
+    LocalReadScenarios.fewEvents(1);
   }
 
   @Test
   @FullTier
   @DisplayName("at 200 events a second, that also holds for a follower that the leader defers")
   void localReadsOfManyEvents() {
-    LocalReadStories.manyEvents(1);
+    LocalReadScenarios.manyEvents(1);
   }
 
   @Test
   @FullTier
   @DisplayName("the quorum rounds of waits and reads leave out the deferred follower")
   void waitingReaders() {
-    LocalReadStories.waitingReaders(1);
+    LocalReadScenarios.waitingReaders(1);
   }
 
   @Test
   @FullTier
   @DisplayName("an instance goes on if its node has no replica, or if its disk stalls")
   void withoutUsableReplica() {
-    LocalReadStories.withoutUsableReplica(1);
+    LocalReadScenarios.withoutUsableReplica(1);
   }
 
   @Test
@@ -130,32 +130,32 @@ class ViewSimulationTest {
   @Test
   @DisplayName("the old rows take events again if the switch to a rebuild cannot complete")
   void abandonedSwitch() {
-    ViewMaintenanceStories.abandonedSwitch(1);
+    ViewMaintenanceScenarios.abandonedSwitch(1);
   }
 
   @Test
   @DisplayName("a new index that throws for some rows fails alone, until a release corrects it")
   void failedIndex() {
-    ViewMaintenanceStories.failedIndex(1);
+    ViewMaintenanceScenarios.failedIndex(1);
   }
 
   @Test
   @DisplayName("a stopped instance that holds deletions is a problem, until an operator retires it")
   void retiredInstance() {
-    ViewMaintenanceStories.retiredInstance(1);
+    ViewMaintenanceScenarios.retiredInstance(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a view is complete until the tag of its retired instance gets another event")
   void unusedTag() {
-    ViewMaintenanceStories.unusedTag(1);
+    ViewMaintenanceScenarios.unusedTag(1);
   }
 
   @Test
   @FullTier
   @DisplayName("a backfill that fails is repeated, and no instance restarts")
   void failedBackfill() {
-    ViewMaintenanceStories.failedBackfill(1);
+    ViewMaintenanceScenarios.failedBackfill(1);
   }
 }

@@ -6,7 +6,7 @@ import io.pekkoraft.admin.Problem.Check;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
-import io.pekkoraft.internal.core.group.Explanations;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.time.Duration;
@@ -90,7 +90,7 @@ public class Health implements Extension {
    * these would all fail the check.
    */
   private CompletionStage<List<Explanation>> peers() {
-    return Explanations.ofLocalPeers(system, TIMEOUT)
+    return ExplanationCollector.ofLocalPeers(system, TIMEOUT)
         .thenApply(
             all ->
                 all.stream()
@@ -115,7 +115,7 @@ public class Health implements Extension {
   }
 
   private Optional<Problem> cause(Explanation peer) {
-    return HealthRules.cause(peer, status -> Explanations.reachesQuorum(system, status));
+    return HealthRules.cause(peer, status -> ExplanationCollector.reachesQuorum(system, status));
   }
 
   /** Whether the replica is being moved to or from this node, and is no voter at present. */

@@ -11,8 +11,8 @@ import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
-import io.pekkoraft.internal.ops.erasure.Erasure;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
+import io.pekkoraft.internal.ops.erasure.NodeErasure;
 import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.recovery.archive.ArchiveSettings;
@@ -24,7 +24,7 @@ import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.Scrub;
 import io.pekkoraft.internal.store.scrub.ScrubStatus;
 import io.pekkoraft.internal.store.transfer.CheckpointService;
-import io.pekkoraft.internal.store.transfer.Copies;
+import io.pekkoraft.internal.store.transfer.ReplicaCopyQueue;
 import io.pekkoraft.internal.store.writer.EventWriters;
 import io.pekkoraft.internal.store.writer.HybridClock;
 import io.pekkoraft.internal.store.writer.LastCommittedWrite;
@@ -76,7 +76,7 @@ public final class EventStore {
           raft,
           Scrub.Settings.of(system),
           ArchiveSettings.of(system),
-          Erasure.get(system).maxHold());
+          NodeErasure.get(system).maxHold());
     }
 
     Placement.Setup placementSetup(int replicas, NodeEnvironment environment) {
@@ -129,7 +129,7 @@ public final class EventStore {
     // 3. What a starting peer needs: copies of other replicas, and whether writes are allowed.
     this.checkpoints =
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
-    replicas.ifPresent(own -> Copies.start(system, own, checkpoints, placement::nodeOf));
+    replicas.ifPresent(own -> ReplicaCopyQueue.start(system, own, checkpoints, placement::nodeOf));
     this.durableGate = DurableWriteGate.of(system, settings.archive().isPresent());
     Health.get(system).require("write-gate", durableGate::problems);
   }
@@ -146,7 +146,7 @@ public final class EventStore {
 
   /** Calls {@link HybridClock#keepBias} until the actor system terminates. */
   private void keepBias(HybridClock clock) {
-    Timers.once(
+    SchedulerTimers.once(
         system.scheduler(), BIAS_INTERVAL, () -> keepBias(clock), RaftDispatchers.peers(system));
     clock.keepBias();
   }

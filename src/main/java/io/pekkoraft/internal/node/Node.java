@@ -7,7 +7,7 @@ import io.pekkoraft.internal.cluster.placement.PlacementOperations;
 import io.pekkoraft.internal.cluster.placement.StoreSettings;
 import io.pekkoraft.internal.cluster.placement.cluster.GossipAccelerator;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -51,7 +51,7 @@ public final class Node implements Extension {
     var raft = PeerSettings.create(DataDirectory.settingsOf(system));
     var replicas = StoreSettings.of(system).replicas();
     Optional<EventStore.Settings> storeSettings;
-    if (Includes.isWithoutJournal(config)) {
+    if (IncludedConfigs.isWithoutJournal(config)) {
       JournalSettingsCheck.run(config);
       storeSettings = Optional.empty();
     } else {
@@ -147,14 +147,14 @@ public final class Node implements Extension {
    * @throws IllegalStateException if this node runs without the journal
    */
   public EventStore store() {
-    return store.orElseThrow(() -> new IllegalStateException(Includes.NO_JOURNAL));
+    return store.orElseThrow(() -> new IllegalStateException(IncludedConfigs.NO_JOURNAL));
   }
 
   /**
    * @throws IllegalStateException if this node runs without the journal
    */
   public StoreMaintenance maintenance() {
-    return maintenance.orElseThrow(() -> new IllegalStateException(Includes.NO_JOURNAL));
+    return maintenance.orElseThrow(() -> new IllegalStateException(IncludedConfigs.NO_JOURNAL));
   }
 
   /** Sends requests to the event store. Throws like {@link #store}. */

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.cluster.placement.StoreSettings;
 import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.pekko.RefusedStart;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -16,9 +16,9 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * Builds the node with the actor system, if its {@link Includes} need that. A node must run its
- * replicas even if no persistent actor runs on it, and with the downing provider each member needs
- * a lease. Every actor system loads this class.
+ * Builds the node with the actor system, if its {@link IncludedConfigs} need that. A node must run
+ * its replicas even if no persistent actor runs on it, and with the downing provider each member
+ * needs a lease. Every actor system loads this class.
  */
 public final class NodeExtension extends ExtensionId<Extension> {
   private static final NodeExtension ID = new NodeExtension();
@@ -36,7 +36,8 @@ public final class NodeExtension extends ExtensionId<Extension> {
   private static Extension start(ActorSystem<?> system) {
     var config = system.settings().config();
     if (startsNode(system)) {
-      var node = Includes.hasPersistence(config) ? PluginStart.run(system) : Node.get(system);
+      var node =
+          IncludedConfigs.hasPersistence(config) ? PluginStart.run(system) : Node.get(system);
       if (config.getBoolean(DataDirectory.TEMPORARY)) {
         awaitIfAlone(system, node);
       }
@@ -53,10 +54,10 @@ public final class NodeExtension extends ExtensionId<Extension> {
    */
   private static boolean startsNode(ActorSystem<?> system) {
     var config = system.settings().config();
-    if (Includes.isWithoutJournal(config)) {
+    if (IncludedConfigs.isWithoutJournal(config)) {
       return !TestPlugins.areUsedBy(system) || config.getBoolean(DataDirectory.TEMPORARY);
     }
-    return Includes.hasPersistence(config) && !TestPlugins.areUsedBy(system);
+    return IncludedConfigs.hasPersistence(config) && !TestPlugins.areUsedBy(system);
   }
 
   /** The first election can take longer than the 3 s for which Pekko's test kit awaits a reply. */

@@ -8,7 +8,7 @@ import io.pekkoraft.internal.core.common.util.PersistenceIds;
 import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
 import io.pekkoraft.internal.ops.repair.CleanupRun;
-import io.pekkoraft.internal.store.Inventory;
+import io.pekkoraft.internal.store.EntityInventory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -49,7 +49,7 @@ public final class RemovalGuard {
    *
    * @param timeout for each node
    */
-  public void requireUnused(List<Inventory> entities, Duration timeout) {
+  public void requireUnused(List<EntityInventory> entities, Duration timeout) {
     var nodes = placement.roster();
     if (nodes.isEmpty() && placement.node().isPresent()) {
       throw refusal("this node does not know the cluster yet. Try again later.");

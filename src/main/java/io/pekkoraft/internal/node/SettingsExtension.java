@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.cluster.node.Rejoin;
+import io.pekkoraft.internal.cluster.node.RejoinGuard;
 import io.pekkoraft.internal.core.common.files.IgnoredIncludes;
 import io.pekkoraft.internal.core.common.pekko.RefusedStart;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.UnknownSettingsCheck;
 import io.pekkoraft.internal.core.common.util.SupportedStack;
 import org.apache.pekko.actor.AbstractExtensionId;
@@ -25,8 +25,8 @@ public final class SettingsExtension extends AbstractExtensionId<Extension> {
     var config = system.settings().config();
     IgnoredIncludes.refuse(config, system.dynamicAccess().classLoader());
     UnknownSettingsCheck.refuse(config);
-    if (Includes.hasCluster(config)) {
-      Rejoin.run(system);
+    if (IncludedConfigs.hasCluster(config)) {
+      RejoinGuard.run(system);
     }
     return new Extension() {};
   }

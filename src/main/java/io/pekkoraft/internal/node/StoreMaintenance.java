@@ -4,7 +4,7 @@ import io.pekkoraft.internal.cluster.node.ClusterNode;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.ops.erasure.ClusterErasure;
-import io.pekkoraft.internal.ops.erasure.Erasure;
+import io.pekkoraft.internal.ops.erasure.NodeErasure;
 import io.pekkoraft.internal.ops.erasure.OutvotedFiles;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
@@ -55,7 +55,7 @@ public final class StoreMaintenance {
                         cluster.ready()));
 
     var withFiles = store.replicas().filter(NodeStore::hasFiles);
-    var ownErasure = Erasure.get(system);
+    var ownErasure = NodeErasure.get(system);
     withFiles.ifPresent(
         own -> ownErasure.start(own, client, store.scrub().orElseThrow(), store.checkpoints()));
     this.erasure =

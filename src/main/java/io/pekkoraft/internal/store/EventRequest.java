@@ -130,7 +130,7 @@ public sealed interface EventRequest<R> {
     /** Passes any repair. It is for a sender that has not read the entity. */
     long UNFENCED = Long.MAX_VALUE;
 
-    /** The {@link Inventory#repairedAt} that the sender has read, or {@link #UNFENCED}. */
+    /** The {@link EntityInventory#repairedAt} that the sender has read, or {@link #UNFENCED}. */
     long repairedAt();
   }
 
@@ -333,7 +333,7 @@ public sealed interface EventRequest<R> {
    * page ends before the first event above 32 KiB, so it may be empty although it has more.
    */
   record Recover(String persistenceId, SnapshotCriteria criteria)
-      implements EntityRead<Loaded>, Load {
+      implements EntityRead<LoadedEntity>, Load {
     @Override
     public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
       return handler.recover(this);
@@ -414,7 +414,7 @@ public sealed interface EventRequest<R> {
    * an entity that exists uses up a sequence number, so that a writer with the old state in memory
    * gets a {@link SequenceConflict}. The result is the new highest sequence number.
    *
-   * @param expectedVersion an {@link Inventory#version}, which also notices new snapshots and
+   * @param expectedVersion an {@link EntityInventory#version}, which also notices new snapshots and
    *     states
    * @param keepsState whether a durable state under the same id stays
    * @param repairedAt unless it is {@link #UNFENCED}, a deletion of everything counts as a repair
@@ -488,9 +488,10 @@ public sealed interface EventRequest<R> {
   /**
    * Reads what an entity has stored, without payloads.
    *
-   * @param events those whose {@linkplain Inventory#lastOffsets feeds} are asked for
+   * @param events those whose {@linkplain EntityInventory#lastOffsets feeds} are asked for
    */
-  record Inspect(String persistenceId, SequenceRange events) implements EntityRead<Inventory> {
+  record Inspect(String persistenceId, SequenceRange events)
+      implements EntityRead<EntityInventory> {
     public Inspect(String persistenceId) {
       this(persistenceId, new SequenceRange(1, 0));
     }
@@ -595,7 +596,7 @@ public sealed interface EventRequest<R> {
    *
    * @param holds empty for what the group knows by itself
    */
-  record Sweep(String persistenceId, Optional<Holds> holds)
+  record Sweep(String persistenceId, Optional<DeletionHolds> holds)
       implements Housekeeping<SweepRequests.Swept> {
     public Sweep(String persistenceId) {
       this(persistenceId, Optional.empty());

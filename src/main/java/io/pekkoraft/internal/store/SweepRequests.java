@@ -3,7 +3,9 @@ package io.pekkoraft.internal.store;
 import io.pekkoraft.internal.store.EventRequest.WriterRead;
 import java.util.List;
 
-/** What the writer tells about the deletions that wait for projections: see {@link Holds}. */
+/**
+ * What the writer tells about the deletions that wait for projections: see {@link DeletionHolds}.
+ */
 public final class SweepRequests {
   private SweepRequests() {}
 

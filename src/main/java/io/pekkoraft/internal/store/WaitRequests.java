@@ -12,7 +12,7 @@ public final class WaitRequests {
   private WaitRequests() {}
 
   /** An offset of one instance of a projection, in one generation of that projection. */
-  public record InstanceOffset(long generation, String instance, long offset) {}
+  public record InstanceOffset(long buildNumber, String instance, long offset) {}
 
   /**
    * The reason why a reader has to wait.

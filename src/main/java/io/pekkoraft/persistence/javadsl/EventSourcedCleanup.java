@@ -1,6 +1,6 @@
 package io.pekkoraft.persistence.javadsl;
 
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.store.plugin.PluginSections;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
@@ -115,7 +115,8 @@ public final class EventSourcedCleanup {
     return deleteBeforeSnapshot(persistenceId, snapshotsToKeep, keepAfter)
         .thenCompose(
             oldest ->
-                Stages.mapIfPresent(oldest, it -> deleteEventsTo(persistenceId, it.sequenceNr())))
+                CompletionStages.mapIfPresent(
+                    oldest, it -> deleteEventsTo(persistenceId, it.sequenceNr())))
         .thenApply(deleted -> Done.done());
   }
 

@@ -4,7 +4,7 @@ import io.pekkoraft.internal.projection.runtime.EntityTypesProvider;
 import io.pekkoraft.internal.projection.runtime.EnvelopeSource;
 import io.pekkoraft.internal.projection.runtime.HandlerProcessing;
 import io.pekkoraft.internal.projection.runtime.HandlerProcessing.Mode;
-import io.pekkoraft.internal.projection.runtime.Processing;
+import io.pekkoraft.internal.projection.runtime.ProcessingStrategy;
 import io.pekkoraft.internal.projection.runtime.StoreProjection;
 import io.pekkoraft.internal.projection.runtime.ViewProcessing;
 import io.pekkoraft.internal.projection.view.TableCall;
@@ -106,7 +106,7 @@ public final class RaftProjection {
       ProjectionId projectionId,
       SourceProvider<O, E> sourceProvider,
       FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
-    return create(projectionId, sourceProvider, Processing.ofFlow(handler.asJava()));
+    return create(projectionId, sourceProvider, ProcessingStrategy.ofFlow(handler.asJava()));
   }
 
   /**
@@ -179,7 +179,7 @@ public final class RaftProjection {
   }
 
   private static <O, E> StoreProjection<O, E> create(
-      ProjectionId id, SourceProvider<O, E> source, Processing<E> processing) {
+      ProjectionId id, SourceProvider<O, E> source, ProcessingStrategy<E> processing) {
     return new StoreProjection<>(id, EnvelopeSource.ofScala(source), processing);
   }
 }

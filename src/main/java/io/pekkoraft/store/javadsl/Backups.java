@@ -9,8 +9,8 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.recovery.archive.Archive;
@@ -92,7 +92,8 @@ public final class Backups {
     CompletableFuture.supplyAsync(() -> writer.write(node::stream), RaftDispatchers.clients(system))
         .thenCompose(backup -> node.announce(backup).thenApply(done -> backup))
         .whenCompleteAsync(
-            (backup, failure) -> Ask.completing(result).accept(backup, Causes.unwrapped(failure)),
+            (backup, failure) ->
+                LocalAsk.completing(result).accept(backup, ExceptionCauses.unwrapped(failure)),
             RaftDispatchers.clients(system));
     return result;
   }

@@ -12,7 +12,6 @@ import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.projection.admin.InstanceRetirement;
 import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
 import io.pekkoraft.internal.projection.admin.ProjectionReader;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild.Step;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
@@ -21,8 +20,9 @@ import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.RebuildRules;
 import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.SourceStarts;
-import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.view.GapDetector;
 import io.pekkoraft.internal.projection.view.OffsetMove;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
@@ -152,11 +152,11 @@ public final class ProjectionAdmin {
       return clear(state, false);
     }
     var step = RebuildRules.canRunBesideRebuild(state) ? Step.BEGIN : Step.FREEZE;
-    var generation = state.header().nextGeneration();
-    return changeRebuild(state.name(), generation, step)
+    var buildNumber = state.header().nextBuildNumber();
+    return changeRebuild(state.name(), buildNumber, step)
         .thenApply(
             header -> {
-              if (header.rebuild().generation() < generation) {
+              if (header.rebuild().buildNumber() < buildNumber) {
                 throw new IllegalStateException(
                     "Projection " + state.name() + " has changed during this call. Try again.");
               }
@@ -172,11 +172,11 @@ public final class ProjectionAdmin {
    */
   public CompletionStage<Done> cancelRebuild(String name) {
     return forCaller(
-        rebuildingGeneration(name)
+        rebuildNumber(name)
             .thenCompose(
-                generation ->
-                    changeRebuild(name, generation, Step.CANCEL)
-                        .thenApply(header -> ended(name, header.generation() != generation))));
+                buildNumber ->
+                    changeRebuild(name, buildNumber, Step.CANCEL)
+                        .thenApply(header -> ended(name, header.buildNumber() != buildNumber))));
   }
 
   /**
@@ -200,18 +200,18 @@ public final class ProjectionAdmin {
     return forCaller(
         reader
             .existing(name)
-            .thenApply(state -> generationToFinish(state, force))
+            .thenApply(state -> buildToFinish(state, force))
             .thenCompose(
-                generation ->
-                    changeRebuild(name, generation, Step.FINISH)
-                        .thenApply(header -> ended(name, header.generation() == generation))));
+                buildNumber ->
+                    changeRebuild(name, buildNumber, Step.FINISH)
+                        .thenApply(header -> ended(name, header.buildNumber() == buildNumber))));
   }
 
   /** A rebuild without any instance passes, because it keeps the former sources. */
-  private static long generationToFinish(ProjectionState served, boolean force) {
+  private static long buildToFinish(ProjectionState served, boolean force) {
     var rebuild = served.rebuilding().orElseThrow(() -> noRebuild(served.name()));
-    var read = Positions.sourcesOf(rebuild);
-    var leftOut = Positions.leftOut(Positions.sourcesOf(served), read);
+    var read = SourcePositions.sourcesOf(rebuild);
+    var leftOut = SourcePositions.leftOut(SourcePositions.sourcesOf(served), read);
     if (!force && !read.isEmpty() && !leftOut.isEmpty()) {
       throw new IllegalStateException(
           "The rebuild of "
@@ -220,18 +220,18 @@ public final class ProjectionAdmin {
               + PrintableText.line(leftOut.stream().map(Feed::name).toList().toString())
               + ". Start them. If the application no longer reads these, force it (--force).");
     }
-    return rebuild.header().generation();
+    return rebuild.header().buildNumber();
   }
 
-  private CompletionStage<Long> rebuildingGeneration(String name) {
+  private CompletionStage<Long> rebuildNumber(String name) {
     return reader
         .existing(name)
         .thenApply(
-            state -> state.header().ofRebuild().orElseThrow(() -> noRebuild(name)).generation());
+            state -> state.header().ofRebuild().orElseThrow(() -> noRebuild(name)).buildNumber());
   }
 
-  private CompletionStage<Header> changeRebuild(String name, long generation, Step step) {
-    return reader.stored(name).write(new ChangeRebuild(name, generation, step));
+  private CompletionStage<Header> changeRebuild(String name, long buildNumber, Step step) {
+    return reader.stored(name).write(new ChangeRebuild(name, buildNumber, step));
   }
 
   private static Done ended(String name, boolean isAsOrdered) {
@@ -270,7 +270,7 @@ public final class ProjectionAdmin {
     if (!force && hasOtherSource && state.view().isPresent()) {
       throw rebuildRefused(state, "its source is not this store, and may have deleted events");
     }
-    var gaps = new Gaps(reader.stored(state.name()), state.header().nextGeneration());
+    var gaps = new GapDetector(reader.stored(state.name()), state.header().nextBuildNumber());
     var removedTo =
         SourceStarts.isFromScratch(
                 ProjectionState.Origin.REBUILT,
@@ -279,7 +279,7 @@ public final class ProjectionAdmin {
             ? SourceStarts.PENDING
             : SourceStarts.BEGINNING;
     var needed =
-        Positions.of(state).stream()
+        SourcePositions.of(state).stream()
             .map(it -> new NeededEvents(it.feed(), 0, 0, removedTo))
             .toList();
     return gaps.anySwept(needed)
@@ -376,7 +376,7 @@ public final class ProjectionAdmin {
   private CompletionStage<Done> clear(ProjectionState state, boolean drops) {
     return reader
         .stored(state.name())
-        .write(new Clear(state.name(), state.header().generation(), drops));
+        .write(new Clear(state.name(), state.header().buildNumber(), drops));
   }
 
   /**

@@ -12,7 +12,7 @@ import io.pekkoraft.internal.recovery.archive.ScratchRestore;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
-import io.pekkoraft.internal.recovery.standby.Coordination;
+import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
 import io.pekkoraft.store.javadsl.Backups;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -328,7 +328,7 @@ final class BackupCommand {
               + targets
               + ".");
       if (result.groups() > 0) {
-        println(Coordination.REPEAT_ERASURES);
+        println(StandbyCoordination.REPEAT_ERASURES);
       }
       result
           .peers()

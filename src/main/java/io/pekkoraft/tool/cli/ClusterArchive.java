@@ -2,7 +2,7 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.recovery.archive.Archive;
 import io.pekkoraft.internal.recovery.archive.ArchiveAddress;
-import io.pekkoraft.internal.recovery.archive.Damage;
+import io.pekkoraft.internal.recovery.archive.ArchiveDamage;
 import io.pekkoraft.internal.recovery.archive.RestorePlanner;
 import io.pekkoraft.internal.recovery.archive.ScratchRestore;
 import io.pekkoraft.internal.store.schema.EntityCopy;
@@ -44,9 +44,9 @@ final class ClusterArchive {
     }
   }
 
-  private static void report(CtlCommand ctl, Damage damage) {
+  private static void report(CtlCommand ctl, ArchiveDamage damage) {
     try {
-      ctl.endpoints().post("/raft/archive/damage", damage, Damage.class).value();
+      ctl.endpoints().post("/raft/archive/damage", damage, ArchiveDamage.class).value();
     } catch (CommandException e) {
       ctl.warn("The cluster was not told of the damage: " + e.getMessage());
     }

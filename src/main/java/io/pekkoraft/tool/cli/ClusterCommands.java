@@ -129,13 +129,13 @@ final class ClusterCommands {
         : "No progress in " + PrintableText.groups(stuck) + ".";
   }
 
-  private static void printSection(CtlCommand ctl, Table table) {
+  private static void printSection(CtlCommand ctl, TextTable table) {
     ctl.println("");
     table.print(ctl.out());
   }
 
-  private static Table nodes(List<ClusterStatus.Node> nodes) {
-    var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS", "DATA", "FREE");
+  private static TextTable nodes(List<ClusterStatus.Node> nodes) {
+    var table = new TextTable("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS", "DATA", "FREE");
     for (var node : nodes) {
       table.styledRow(
           node.down() ? "red" : "",
@@ -150,9 +150,10 @@ final class ClusterCommands {
     return table;
   }
 
-  private static Table members(ClusterStatus cluster) {
+  private static TextTable members(ClusterStatus cluster) {
     var table =
-        new Table("NODE", "MEMBERSHIP", "ADDRESS", "APP", "LIBRARY", "DOWN FOR", "LAST EVICTION");
+        new TextTable(
+            "NODE", "MEMBERSHIP", "ADDRESS", "APP", "LIBRARY", "DOWN FOR", "LAST EVICTION");
     for (var node : cluster.nodes()) {
       node.info()
           .ifPresent(
@@ -178,8 +179,8 @@ final class ClusterCommands {
     return time.toHours() < 1 ? time.toMinutes() + " min" : time.toHours() + " h";
   }
 
-  private static Table traffic(List<ClusterStatus.Traffic> traffic) {
-    var table = new Table("TYPE", "PER SECOND", "FAILED", "P50 MS", "P99 MS");
+  private static TextTable traffic(List<ClusterStatus.Traffic> traffic) {
+    var table = new TextTable("TYPE", "PER SECOND", "FAILED", "P50 MS", "P99 MS");
     for (var type : traffic) {
       table.row(
           type.type(),

@@ -97,7 +97,7 @@ final class DirectoryRecovery {
    * @param output prints the damage that prevents a recovery
    * @throws CommandException if the directory does not allow the chosen recovery
    */
-  Recovery plan(ReadOnlyDataDir data, Report report, CliCommand output) {
+  QuorumRecoveryOption plan(ReadOnlyDataDir data, Report report, CliCommand output) {
     if (choice.newGroup || choice.salvageTo != null) {
       refuseIfPresent(
           "placement",
@@ -115,8 +115,8 @@ final class DirectoryRecovery {
     return choice.actors ? releaseActors(report) : voteAgain(report);
   }
 
-  private Recovery releaseActors(Report report) {
-    return new Recovery(
+  private QuorumRecoveryOption releaseActors(Report report) {
+    return new QuorumRecoveryOption(
         planOf(Stream.empty()),
         List.of(
             "Persistent actors that may have lost events: " + report.otherActors() + ".",
@@ -127,7 +127,7 @@ final class DirectoryRecovery {
         "The loss is accepted. Start the node.");
   }
 
-  private Recovery voteAgain(Report report) {
+  private QuorumRecoveryOption voteAgain(Report report) {
     refuseIfPresent(
         StorageEngine.DIRECTORY, "It may contain the lost writes, and would then ignore new ones.");
     var group = Optional.ofNullable(choice.voteAgain).map(it -> it.group);
@@ -149,7 +149,7 @@ final class DirectoryRecovery {
           "Use --new-group on one node, which continues at higher indexes. If the application has"
               + " no locks and relies on no log index, you may use --reuse-indexes instead.");
     }
-    return new Recovery(
+    return new QuorumRecoveryOption(
         planOf(peers.stream().map(DirectoryRecovery::row)),
         List.of(
             "Do this only on as many nodes as a quorum needs: those whose logs end latest.",
@@ -163,7 +163,7 @@ final class DirectoryRecovery {
     node.append(peer.name().group(), peer.name().id(), List.of(new PeerEvent.TermStarted(term)));
   }
 
-  private Recovery newGroups(Report report) {
+  private QuorumRecoveryOption newGroups(Report report) {
     var peers = report.peers().stream().filter(peer -> identityOf(peer).isPresent()).toList();
     if (peers.isEmpty()) {
       throw refusal(
@@ -174,7 +174,7 @@ final class DirectoryRecovery {
       notes.add(peer.name() + " leaves the group " + identityOf(peer).orElseThrow().group() + ".");
     }
     notes.add("Make sure that no quorum is left, and that no other node is running. " + COPY_FIRST);
-    return new Recovery(
+    return new QuorumRecoveryOption(
         requireOnePeerPerGroup(planOf(peers.stream().map(DirectoryRecovery::row))),
         notes,
         () -> edit(directory, node -> peers.forEach(peer -> foundGroup(node, peer))),
@@ -192,7 +192,7 @@ final class DirectoryRecovery {
     node.continueAlone(name.group(), name.id());
   }
 
-  private Recovery salvage(ReadOnlyDataDir data, Report report) {
+  private QuorumRecoveryOption salvage(ReadOnlyDataDir data, Report report) {
     var target = choice.salvageTo;
     requireNew(target);
     var found = SalvagedPeer.readAll(data);
@@ -208,7 +208,7 @@ final class DirectoryRecovery {
             + " is "
             + report.otherActors()
             + ". Make sure that no better copy exists.");
-    return new Recovery(
+    return new QuorumRecoveryOption(
         requireOnePeerPerGroup(
             planOf(peers.stream().map(it -> row(it.name(), it.log().last(), false)))),
         notes,

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.ProblemDetails;
@@ -186,7 +186,7 @@ final class Endpoints {
     var request = new Request(true, path, new byte[0]);
     var failures = new ArrayList<String>();
     for (var endpoint : endpoints) {
-      var download = new Download(timeout);
+      var download = new ResponseDownload(timeout);
       try {
         var response =
             new Response<>(
@@ -253,7 +253,7 @@ final class Endpoints {
     if (failure instanceof HttpTimeoutException) {
       return "no response within " + timeout.toSeconds() + " s";
     }
-    for (var cause : Causes.of(failure)) {
+    for (var cause : ExceptionCauses.of(failure)) {
       if (cause instanceof UnresolvedAddressException) {
         return "unknown host";
       }
@@ -263,7 +263,7 @@ final class Endpoints {
     }
     return failure instanceof ConnectException
         ? "connection refused"
-        : "the connection failed (" + Causes.root(failure) + ")";
+        : "the connection failed (" + ExceptionCauses.root(failure) + ")";
   }
 
   private static CommandException noResponse(List<String> failures, boolean mayHaveTakenEffect) {

@@ -8,8 +8,8 @@ import io.pekkoraft.internal.ops.adminapi.EntityApi.PreviewRequest;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.NodeProgress;
-import io.pekkoraft.internal.ops.repair.Cleanup;
 import io.pekkoraft.internal.ops.repair.CleanupRun;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.ops.repair.RepairReport.Status;
@@ -75,7 +75,7 @@ final class EraseCommand extends EntityCommands.InNamespace {
 
   /** An entity that is deleted already passes, so that the command can be repeated. */
   private void delete(String entity) {
-    var cleanup = Cleanup.ofId(Cleanup.Data.ENTITIES, entity);
+    var cleanup = CleanupScope.ofId(CleanupScope.Data.ENTITIES, entity);
     var planned = preview(cleanup).with(Status.PLANNED);
     if (planned.isEmpty()) {
       // Only a reset would delete what an earlier deletion has left.
@@ -94,7 +94,7 @@ final class EraseCommand extends EntityCommands.InNamespace {
     result.notes().forEach(ctl::warn);
   }
 
-  private RepairReport preview(Cleanup cleanup) {
+  private RepairReport preview(CleanupScope cleanup) {
     var request = new PreviewRequest(namespace, cleanup, Optional.empty());
     return EntityCommands.post(ctl, "preview-cleanup", request, CleanupRun.Page.class).report();
   }
@@ -116,7 +116,7 @@ final class EraseCommand extends EntityCommands.InNamespace {
   }
 
   private void print(ErasureReport report, List<String> remaining) {
-    var table = new Table("NODE", "STATE", "DETAIL");
+    var table = new TextTable("NODE", "STATE", "DETAIL");
     for (var node : report.nodes()) {
       table.row(node.node(), AdminJson.word(node.progress().state()), node.progress().detail());
     }

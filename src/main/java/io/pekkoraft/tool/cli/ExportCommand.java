@@ -14,10 +14,10 @@ import io.pekkoraft.internal.core.common.values.BackupProgressValue;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupWriter;
-import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.backup.ScratchArea;
+import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.recovery.export.ExportOffset;
 import io.pekkoraft.internal.recovery.export.Exporter;
-import io.pekkoraft.internal.recovery.export.Line;
 import io.pekkoraft.internal.recovery.export.LineJson;
 import io.pekkoraft.tool.migration.file.ReadablePayload;
 import java.io.IOException;
@@ -56,7 +56,7 @@ final class ExportCommand extends CtlCommand.Subcommand {
   private static final ObjectMapper JSON =
       LineJson.builder()
           .disable(StreamWriteFeature.AUTO_CLOSE_TARGET, StreamWriteFeature.FLUSH_PASSED_TO_STREAM)
-          .addModule(new SimpleModule().addSerializer(Line.Value.class, new ReadableValue()))
+          .addModule(new SimpleModule().addSerializer(ExportLine.Value.class, new ReadableValue()))
           .build();
 
   @Parameters(
@@ -148,7 +148,8 @@ final class ExportCommand extends CtlCommand.Subcommand {
 
   private void copyTo(Writer out) throws IOException {
     var selection =
-        new Line.Selection(namespace.map(it -> Namespace.named(it).name()), prefix, tag, after);
+        new ExportLine.Selection(
+            namespace.map(it -> Namespace.named(it).name()), prefix, tag, after);
     var request = new ExportOffset.Request(after);
     var next =
         ctl.endpoints(TIMEOUT)
@@ -164,9 +165,9 @@ final class ExportCommand extends CtlCommand.Subcommand {
   }
 
   private BackupInfo export(
-      Line.Selection selection,
+      ExportLine.Selection selection,
       long next,
-      Scratch space,
+      ScratchArea space,
       Consumer<BackupProgress> listener,
       Writer out) {
     var backup = receive(space, listener);
@@ -185,7 +186,7 @@ final class ExportCommand extends CtlCommand.Subcommand {
     }
   }
 
-  private BackupDirectory receive(Scratch space, Consumer<BackupProgress> listener) {
+  private BackupDirectory receive(ScratchArea space, Consumer<BackupProgress> listener) {
     var directory = space.directory().resolve("backup");
     Consumer<BackupProgress> requireRoomForRest =
         done -> space.requireRoom().accept((long) (done.bytes() / done.fraction()) - done.bytes());
@@ -198,7 +199,7 @@ final class ExportCommand extends CtlCommand.Subcommand {
     return BackupDirectory.open(directory);
   }
 
-  private static void write(Line line, Writer out) {
+  private static void write(ExportLine line, Writer out) {
     try {
       JSON.writeValue(out, line);
       out.write('\n');
@@ -208,9 +209,9 @@ final class ExportCommand extends CtlCommand.Subcommand {
   }
 
   /** Adds the readable form to a payload. The bytes go last, since people don't read them. */
-  private static final class ReadableValue extends JsonSerializer<Line.Value> {
+  private static final class ReadableValue extends JsonSerializer<ExportLine.Value> {
     @Override
-    public void serialize(Line.Value value, JsonGenerator out, SerializerProvider serializers)
+    public void serialize(ExportLine.Value value, JsonGenerator out, SerializerProvider serializers)
         throws IOException {
       var bytes = value.base64().orElseThrow();
       out.writeStartObject();

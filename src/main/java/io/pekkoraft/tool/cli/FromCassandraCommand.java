@@ -2,7 +2,7 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.tool.migration.Source;
+import io.pekkoraft.tool.migration.MigrationSource;
 import io.pekkoraft.tool.migration.cassandra.CassandraDecisions;
 import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.Duplicates;
 import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.TagOnly;
@@ -76,7 +76,7 @@ final class FromCassandraCommand extends ImportCommand.Live {
   private Map<String, UUID> offsets = new HashMap<>();
 
   @Override
-  Source open() {
+  MigrationSource open() {
     requireUsage(
         offsets.values().stream().allMatch(offset -> offset.version() == 1),
         "Each --offset must be a time UUID (version 1).");

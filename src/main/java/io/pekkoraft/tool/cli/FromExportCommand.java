@@ -2,8 +2,8 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
+import io.pekkoraft.tool.migration.MigrationSource;
 import io.pekkoraft.tool.migration.RaftStorage;
-import io.pekkoraft.tool.migration.Source;
 import io.pekkoraft.tool.migration.file.ExportSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,13 +29,13 @@ final class FromExportCommand extends ImportCommand {
   private boolean acceptsEdits;
 
   @Override
-  Source open() {
+  MigrationSource open() {
     requireUsage(Files.isRegularFile(file), "[" + file + "] is not a file.");
     return new ExportSource(file, acceptsEdits);
   }
 
   @Override
-  String copy(Source source, RaftStorage journal) {
+  String copy(MigrationSource source, RaftStorage journal) {
     if (!isDryRun) {
       journal.markIfEmpty();
     }

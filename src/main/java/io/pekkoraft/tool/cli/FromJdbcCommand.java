@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.tool.migration.Source;
+import io.pekkoraft.tool.migration.MigrationSource;
 import io.pekkoraft.tool.migration.jdbc.JdbcRowSource;
 import io.pekkoraft.tool.migration.jdbc.JdbcSource;
 import io.pekkoraft.tool.migration.jdbc.JdbcTables;
@@ -40,7 +40,7 @@ final class FromJdbcCommand extends ImportCommand.Live {
   private boolean dropsDeleted;
 
   @Override
-  Source open() {
+  MigrationSource open() {
     var database = jdbc.database();
     try {
       var tables = new JdbcTables(database, jdbc.tableNames, dropsDeleted);

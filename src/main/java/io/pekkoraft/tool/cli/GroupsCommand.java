@@ -20,7 +20,7 @@ final class GroupsCommand extends CtlCommand.Subcommand {
       cluster.groups().forEach(ctl::printJson);
       return ExitCode.OK;
     }
-    var table = new Table("GROUP", "STATE", "HEALTHY", "LEADER", "NODES", "PROBLEMS");
+    var table = new TextTable("GROUP", "STATE", "HEALTHY", "LEADER", "NODES", "PROBLEMS");
     for (var group : cluster.groups()) {
       var replicas = group.replicas();
       table.styledRow(

@@ -8,11 +8,11 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Namespace;
-import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Import;
+import io.pekkoraft.tool.migration.JournalImport;
+import io.pekkoraft.tool.migration.MigrationSource;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.RowRules;
-import io.pekkoraft.tool.migration.Source;
+import io.pekkoraft.tool.migration.SourceFindings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -25,7 +25,10 @@ import java.util.Scanner;
 import org.apache.pekko.actor.typed.ActorSystem;
 import picocli.CommandLine.Option;
 
-/** A subcommand of {@code migrate} that copies a {@link Source} into the replicated journal. */
+/**
+ * A subcommand of {@code migrate} that copies a {@link MigrationSource} into the replicated
+ * journal.
+ */
 abstract class ImportCommand extends MigrateCommand.Copy {
   @Option(
       names = "--skip-outdated-snapshots",
@@ -49,14 +52,14 @@ abstract class ImportCommand extends MigrateCommand.Copy {
   private Path reportFile;
 
   /** Checks the options, and connects. The node has not started yet. */
-  abstract Source open();
+  abstract MigrationSource open();
 
   RaftStorage target(ActorSystem<?> system) {
     return RaftStorage.ofAllNamespaces(system);
   }
 
   /** Returns the result to print. */
-  String copy(Source source, RaftStorage journal) {
+  String copy(MigrationSource source, RaftStorage journal) {
     return run(source, journal, /* isFinal= */ true);
   }
 
@@ -70,7 +73,7 @@ abstract class ImportCommand extends MigrateCommand.Copy {
     }
   }
 
-  final String run(Source source, RaftStorage journal, boolean isFinal) {
+  final String run(MigrationSource source, RaftStorage journal, boolean isFinal) {
     try (var report =
         new PrintWriter(
             reportFile == null
@@ -78,11 +81,11 @@ abstract class ImportCommand extends MigrateCommand.Copy {
                 : Channels.newWriter(
                     DataDirectory.openPrivate(reportFile, CREATE, TRUNCATE_EXISTING, WRITE),
                     UTF_8))) {
-      var findings = new Findings(report::println);
+      var findings = new SourceFindings(report::println);
       var rules =
           new RowRules(
               findings, skipsOutdatedSnapshots, acceptsUnorderedOffsets, renamesAkkaClasses);
-      try (var copy = Import.plan(source, journal, rules, passes())) {
+      try (var copy = JournalImport.plan(source, journal, rules, passes())) {
         if (report.checkError()) {
           throw new IOException(reportFile + " can't be written. Nothing was changed.");
         }
@@ -134,7 +137,7 @@ abstract class ImportCommand extends MigrateCommand.Copy {
     }
 
     @Override
-    String copy(Source source, RaftStorage journal) {
+    String copy(MigrationSource source, RaftStorage journal) {
       if (!asks || isDryRun) {
         return run(source, journal, !isLive) + (isLive && !isDryRun ? "\n" + RUN_AGAIN : "");
       }

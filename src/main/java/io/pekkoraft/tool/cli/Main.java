@@ -2,7 +2,7 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -135,7 +135,7 @@ public final class Main implements Runnable {
 
   private static int printFailure(
       Exception failure, CommandLine commandLine, CommandLine.ParseResult parsed) {
-    var message = PrintableText.lines(Causes.reasonOf(failure));
+    var message = PrintableText.lines(ExceptionCauses.reasonOf(failure));
     if (!message.isEmpty()) {
       commandLine.getErr().println(commandLine.getColorScheme().errorText(message));
     }

@@ -85,7 +85,7 @@ final class PeerCommands {
 
     private int inOneGroup(Endpoints endpoints) {
       var response = take(endpoints, inGroup("/raft/snapshot"));
-      var table = new Table("PEER", "INDEX", "TERM");
+      var table = new TextTable("PEER", "INDEX", "TERM");
       response.forEach((id, position) -> table.row(id, position.index(), position.term()));
       return ctl.show(response, () -> table.print(ctl.out()));
     }

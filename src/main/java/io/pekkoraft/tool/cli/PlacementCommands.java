@@ -72,7 +72,7 @@ final class PlacementCommands {
   }
 
   private static void print(CtlCommand ctl, PlacementStatus placement) {
-    var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS");
+    var table = new TextTable("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS");
     for (var dir : placement.dataDirs()) {
       var isReplaced =
           dir.state() == State.LOST
@@ -128,8 +128,8 @@ final class PlacementCommands {
         (why, names) -> ctl.println("No replica is on " + String.join(", ", names) + ". " + why));
   }
 
-  static Table moves(List<PlacementStatus.Move> moves) {
-    var table = new Table("GROUP", "FROM", "TO", "PROGRESS");
+  static TextTable moves(List<PlacementStatus.Move> moves) {
+    var table = new TextTable("GROUP", "FROM", "TO", "PROGRESS");
     for (var move : moves) {
       var from =
           move.from().equals(move.to()) ? move.from().map(PlacementCommands::oldDisk) : move.from();

@@ -131,7 +131,7 @@ final class ProjectionCommands {
                           + ClusterCommands.bytes(it.bytes()));
       ctl.println(title + ": " + AdminJson.word(status.state()) + size.orElse(""));
       var table =
-          new Table("INSTANCE", "STATE", "NODE", "OFFSET", "LAG S", "FAILURES", "LAST FAILURE");
+          new TextTable("INSTANCE", "STATE", "NODE", "OFFSET", "LAG S", "FAILURES", "LAST FAILURE");
       var advice = "(see `ctl projections " + status.name() + "`)";
       for (var instance : status.instances()) {
         table.styledRow(
@@ -169,7 +169,7 @@ final class ProjectionCommands {
       if (tables.stream().allMatch(it -> it.name().isEmpty() && it.keyType().equals("text"))) {
         return;
       }
-      var sizes = new Table("TABLE", "KEY", "ROWS", "SIZE");
+      var sizes = new TextTable("TABLE", "KEY", "ROWS", "SIZE");
       tables.forEach(
           it -> sizes.row(nameOf(it), it.keyType(), it.rows(), ClusterCommands.bytes(it.bytes())));
       sizes.print(ctl.out());

@@ -66,7 +66,7 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
         "All other replicas of these groups are deleted, before the chosen ones have been copied."
             + " To keep one as a fallback, first stop its node and copy its data directory.");
     var recovery =
-        new Recovery(
+        new QuorumRecoveryOption(
             plan,
             warnings,
             () -> PlacementCommands.change(this, "recover", new RecoverRequest(lost, plan.id())),
@@ -79,7 +79,7 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
 
   private int recoverDirectory() {
     requireUsage(lost.isEmpty(), "Give either the lost nodes or --data, not both.");
-    Recovery recovery;
+    QuorumRecoveryOption recovery;
     // The lock keeps the node from starting, and the plan from ageing, while the operator decides.
     try (var data = directory.open()) {
       recovery = directory.plan(data, DataVerifier.verify(data, progress), this);
@@ -88,13 +88,13 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
     return carryOut(recovery);
   }
 
-  private void confirm(Recovery recovery) {
+  private void confirm(QuorumRecoveryOption recovery) {
     show(recovery.plan(), () -> print(recovery.plan()));
     recovery.notes().forEach(isJson() ? this::warn : this::println);
     confirmation.require(this, () -> "carries this plan out");
   }
 
-  private int carryOut(Recovery recovery) {
+  private int carryOut(QuorumRecoveryOption recovery) {
     recovery.change().run();
     if (!isJson()) {
       println(recovery.nextStep());
@@ -103,7 +103,7 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
   }
 
   private void print(RecoveryPlan plan) {
-    var table = new Table("GROUP", "CONTINUES ON", "MAY LOSE");
+    var table = new TextTable("GROUP", "CONTINUES ON", "MAY LOSE");
     plan.groups().stream()
         .sorted(Comparator.comparing(group -> group.name().length()))
         .forEach(group -> table.row(group.name(), group.node(), loss(group)));

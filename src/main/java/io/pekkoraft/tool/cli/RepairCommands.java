@@ -10,9 +10,9 @@ import io.pekkoraft.internal.ops.adminapi.EntityApi.CleanupRequest;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.Item;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.PreviewRequest;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.ReplaceRequest;
-import io.pekkoraft.internal.ops.repair.Cleanup;
-import io.pekkoraft.internal.ops.repair.Cleanup.Data;
 import io.pekkoraft.internal.ops.repair.CleanupRun;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
+import io.pekkoraft.internal.ops.repair.CleanupScope.Data;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.ops.repair.RepairReport.Change;
@@ -132,7 +132,7 @@ final class RepairCommands {
     @Mixin private ProgressBar progress;
     private double applied;
 
-    final int run(Cleanup cleanup) {
+    final int run(CleanupScope cleanup) {
       var preview =
           CleanupRun.previewAll(
               after -> {
@@ -154,7 +154,7 @@ final class RepairCommands {
       return run(preview, () -> apply(cleanup, preview));
     }
 
-    private RepairReport apply(Cleanup cleanup, RepairReport preview) {
+    private RepairReport apply(CleanupScope cleanup, RepairReport preview) {
       var total = preview.with(Status.PLANNED).size();
       try {
         return CleanupRun.applyAll(
@@ -182,7 +182,7 @@ final class RepairCommands {
     final int run(Data data, long from, Optional<Long> to, Map<RepairOption, Boolean> flags) {
       requireUsage(
           0 <= from && from <= to.orElse(from), "The sequence numbers must be a range from 0 on.");
-      return run(new Cleanup(data, id, false, from, to, Optional.empty(), options(flags)));
+      return run(new CleanupScope(data, id, false, from, to, Optional.empty(), options(flags)));
     }
   }
 
@@ -280,7 +280,8 @@ final class RepairCommands {
                   RepairOption.RESET_NUMBERS,
                   resets));
       return run(
-          new Cleanup(data, prefix, true, 0, Optional.empty(), age.map(CleanUp::parse), options));
+          new CleanupScope(
+              data, prefix, true, 0, Optional.empty(), age.map(CleanUp::parse), options));
     }
 
     /** There is no "m", which one operator would read as minutes and another as months. */

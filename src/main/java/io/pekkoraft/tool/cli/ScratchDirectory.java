@@ -2,7 +2,7 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DirectoryLock;
-import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.backup.ScratchArea;
 import io.pekkoraft.internal.store.rocksdb.LocalFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,7 +58,7 @@ final class ScratchDirectory {
   }
 
   /** Runs an operation in a new directory, and deletes the directory afterwards. */
-  <T> T use(Function<Scratch, T> operation) {
+  <T> T use(Function<ScratchArea, T> operation) {
     try {
       var directory = Files.createTempDirectory(parent, PREFIX); // Only its owner has access.
       var ended = new CompletableFuture<Void>();
@@ -83,11 +83,11 @@ final class ScratchDirectory {
   }
 
   @SuppressWarnings("try") // The lock only tells other commands that the directory is in use.
-  private <T> T useLocked(Path directory, Function<Scratch, T> operation) throws IOException {
+  private <T> T useLocked(Path directory, Function<ScratchArea, T> operation) throws IOException {
     try (var lock = DirectoryLock.take(directory).orElseThrow();
         var files = new LocalFiles(MEMORY_BYTES)) {
       deleteAbandoned(directory);
-      return operation.apply(new Scratch(files, directory, this::requireRoom));
+      return operation.apply(new ScratchArea(files, directory, this::requireRoom));
     }
   }
 

@@ -56,7 +56,7 @@ final class SkipCommands {
         ctl.println(name + " has skipped no event.");
         return;
       }
-      var table = new Table("TIME", "INSTANCE", "OFFSET", "ID", "NUMBER", "REASON", "CAUSE");
+      var table = new TextTable("TIME", "INSTANCE", "OFFSET", "ID", "NUMBER", "REASON", "CAUSE");
       for (var event : result.events()) {
         table.row(
             event.time(),

@@ -3,7 +3,7 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.archive.Archive;
@@ -14,9 +14,9 @@ import io.pekkoraft.internal.recovery.archive.SingleBackup;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.RestorePlan;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
-import io.pekkoraft.internal.recovery.standby.Coordination;
 import io.pekkoraft.internal.recovery.standby.Promotion;
 import io.pekkoraft.internal.recovery.standby.Standby;
+import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
 import io.pekkoraft.internal.recovery.standby.StandbyStatus;
 import io.pekkoraft.internal.store.rocksdb.LocalFiles;
 import io.pekkoraft.internal.store.rocksdb.StoreFiles;
@@ -140,7 +140,8 @@ final class StandbyCommands {
                       isBackup
                           ? new SingleBackup(new BackupDirectory(archive.store(), ""))
                           : new ArchiveTail(archive);
-                  nodes.add(new Standby(source, new Coordination(store), options, environment));
+                  nodes.add(
+                      new Standby(source, new StandbyCoordination(store), options, environment));
                 }
                 if (follows) {
                   nodes.get(0).rehearse();
@@ -197,7 +198,7 @@ final class StandbyCommands {
       while (!isCancelled.getAsBoolean()) {
         var pauses = new ArrayList<Duration>();
         for (var node : nodes) {
-          if (node.step() instanceof Job.Next.After next) {
+          if (node.step() instanceof BackgroundJob.Next.After next) {
             pauses.add(next.delay());
           }
         }
@@ -260,7 +261,7 @@ final class StandbyCommands {
       StandbyStatus status;
       try (var store = coordination.open(archive);
           var source = Archive.at(archive)) {
-        status = StandbyStatus.read(new Coordination(store), source, Instant.now());
+        status = StandbyStatus.read(new StandbyCoordination(store), source, Instant.now());
       }
       var problems = status.problems(maxLag);
       if (isJson) {
@@ -274,7 +275,7 @@ final class StandbyCommands {
     }
 
     private void print(StandbyStatus status, List<String> problems) {
-      var table = new Table("NODE", "ZONE", "STATE", "GROUPS", "AS OF", "LAG");
+      var table = new TextTable("NODE", "ZONE", "STATE", "GROUPS", "AS OF", "LAG");
       for (var node : status.nodes()) {
         table.row(
             node.name(),
@@ -315,12 +316,12 @@ final class StandbyCommands {
     public void run() {
       try (var store = coordination.open(archive);
           var source = Archive.at(archive)) {
-        var place = new Coordination(store);
+        var place = new StandbyCoordination(store);
         print(new Promotion(source, place, SystemClock.JDK, () -> sleep(PAUSE)).run(forces));
       }
     }
 
-    private void print(Coordination.Decision decision) {
+    private void print(StandbyCoordination.Decision decision) {
       var shape = decision.cluster().shape();
       println(
           "Promoted: "

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import org.slf4j.LoggerFactory;
 
 /** A command that starts a server, and returns when it accepts requests. */
@@ -33,8 +33,8 @@ abstract class StartCommand implements Runnable {
 
   /** Pekko wraps the failure of an extension, such as the replicated journal. */
   private static String reason(Throwable failure) {
-    var cause = Causes.unwrapped(failure);
-    var reason = Causes.reasonOf(cause);
+    var cause = ExceptionCauses.unwrapped(failure);
+    var reason = ExceptionCauses.reasonOf(cause);
     return reason.startsWith("While trying to load extension") && cause.getCause() != null
         ? reason(cause.getCause())
         : reason;

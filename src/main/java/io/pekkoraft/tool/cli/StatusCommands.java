@@ -86,7 +86,7 @@ final class StatusCommands {
           String.format(
               Locale.ROOT, "Group %s: %s leads in term %s.", leader.group(), name, leader.term()));
       var table =
-          new Table(
+          new TextTable(
               "PEER",
               "ROLE",
               "TERM",
@@ -132,7 +132,7 @@ final class StatusCommands {
     }
 
     static int show(CtlCommand ctl, GroupMembers members) {
-      var table = new Table("PEER", "TYPE");
+      var table = new TextTable("PEER", "TYPE");
       addRows(table, members.voters(), "voter");
       addRows(table, members.outgoing(), "outgoing voter");
       addRows(table, members.learners(), "learner");
@@ -144,7 +144,7 @@ final class StatusCommands {
           });
     }
 
-    private static void addRows(Table table, Set<PeerId> peers, String type) {
+    private static void addRows(TextTable table, Set<PeerId> peers, String type) {
       peers.forEach(peer -> table.row(peer, type));
     }
   }

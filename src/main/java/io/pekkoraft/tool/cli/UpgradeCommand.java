@@ -19,7 +19,7 @@ final class UpgradeCommand extends CtlCommand.Subcommand {
   }
 
   private void print(UpgradeStatus status) {
-    var table = new Table("NODE", "FORMAT VERSIONS");
+    var table = new TextTable("NODE", "FORMAT VERSIONS");
     status
         .nodes()
         .forEach(

@@ -61,7 +61,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
 
   private static void print(PrintWriter out, Report report) {
     var table =
-        new Table(
+        new TextTable(
             "GROUP", "PEER", "TERM", "VOTE", "FIRST", "LAST", "SNAPSHOT", "EVENTS", "BYTES", "");
     report.peers().forEach(peer -> addRow(table, PeerResult.of(peer), verdictOn(peer, report)));
     if (!report.peers().isEmpty()) {
@@ -100,7 +100,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     return report.damages().isEmpty() ? "intact" : "unknown";
   }
 
-  private static void addRow(Table table, PeerResult peer, String verdict) {
+  private static void addRow(TextTable table, PeerResult peer, String verdict) {
     table.styledRow(
         peer.damages().isEmpty() ? "" : "red",
         peer.group(),

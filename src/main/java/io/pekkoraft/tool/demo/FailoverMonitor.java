@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.core.common.util.Stages;
-import io.pekkoraft.tool.demo.Failover.Step;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.tool.demo.FailoverTimeline.Step;
 import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;
 import java.time.Duration;
@@ -16,8 +16,8 @@ import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Kills nodes of the ticket office, and follows the {@link Failover} after the latest kill. When
- * all shows sell again, it checks that the journal has each confirmed sale. Thread-safe.
+ * Kills nodes of the ticket office, and follows the {@link FailoverTimeline} after the latest kill.
+ * When all shows sell again, it checks that the journal has each confirmed sale. Thread-safe.
  */
 final class FailoverMonitor {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -25,7 +25,7 @@ final class FailoverMonitor {
   private final ActorSystem<?> system;
   private final TicketOfficeNodes nodes;
   private final SalesLedger ledger;
-  private Optional<Failover> latest = Optional.empty();
+  private Optional<FailoverTimeline> latest = Optional.empty();
 
   /**
    * All that the page shows of the cluster.
@@ -38,7 +38,7 @@ final class FailoverMonitor {
       List<ObservedNode> nodes,
       long confirmed,
       Map<Long, Integer> salesBySecond,
-      Optional<Failover.Report> failover) {}
+      Optional<FailoverTimeline.Report> failover) {}
 
   /**
    * @param system an actor system that is not one of the nodes
@@ -55,12 +55,12 @@ final class FailoverMonitor {
         nodes.observedNodes(),
         ledger.confirmed(),
         ledger.salesBySecond(),
-        latest.map(Failover::report));
+        latest.map(FailoverTimeline::report));
   }
 
   synchronized void kill(String id) {
     var member = nodes.requireRunning(id).cluster().selfUniqueAddress();
-    var failover = new Failover(nodes.slot(id).observed(), System.currentTimeMillis());
+    var failover = new FailoverTimeline(nodes.slot(id).observed(), System.currentTimeMillis());
     nodes.kill(id);
     latest = Optional.of(failover);
     Source.tick(POLL_INTERVAL, POLL_INTERVAL, failover)
@@ -71,12 +71,12 @@ final class FailoverMonitor {
         .run(system);
   }
 
-  private synchronized boolean isInProgress(Failover failover) {
+  private synchronized boolean isInProgress(FailoverTimeline failover) {
     return latest.equals(Optional.of(failover)) && !failover.hasReached(Step.AUDITED);
   }
 
   /** Records the completed steps, and returns whether only the audit remains. */
-  private synchronized boolean observe(Failover failover, UniqueAddress killed) {
+  private synchronized boolean observe(FailoverTimeline failover, UniqueAddress killed) {
     var now = System.currentTimeMillis();
     failover.observe(nodes.observedNodes(), now);
     if (nodes.running().anyMatch(node -> node.isInClusterWithout(killed))) {
@@ -88,15 +88,15 @@ final class FailoverMonitor {
     return Stream.of(Step.LEADER, Step.REMOVED, Step.SELLING).allMatch(failover::hasReached);
   }
 
-  private CompletionStage<Done> audit(Failover failover) {
+  private CompletionStage<Done> audit(FailoverTimeline failover) {
     // The query runs on the node, so that it fails if the node stops.
-    return Stages.mapIfPresent(
+    return CompletionStages.mapIfPresent(
             nodes.available().stream().findFirst(),
             node -> ledger.audit(node.sales()::storedEvents, node.system()))
         .thenApply(audit -> onAudit(failover, audit));
   }
 
-  private synchronized Done onAudit(Failover failover, Optional<Audit> audit) {
+  private synchronized Done onAudit(FailoverTimeline failover, Optional<Audit> audit) {
     audit.ifPresent(result -> failover.audited(result, System.currentTimeMillis()));
     return Done.done();
   }

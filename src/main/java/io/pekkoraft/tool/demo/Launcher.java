@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.admin.RaftEvent;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.tool.demo.NodeArguments.HostPort;
 import java.nio.file.Path;
@@ -103,7 +103,7 @@ final class Launcher {
           .localAddress()
           .getPort();
     } catch (CompletionException e) {
-      if (Causes.root(e) instanceof RaftHttp.ProbesBindException probes) {
+      if (ExceptionCauses.root(e) instanceof RaftHttp.ProbesBindException probes) {
         throw new IllegalStateException(probes.getMessage() + ".", e);
       }
       throw new IllegalStateException(
@@ -120,6 +120,6 @@ final class Launcher {
 
   /** Why a port can't be used: the message of the root cause, without the address before it. */
   static String reason(Throwable failure) {
-    return Causes.reasonOf(Causes.root(failure)).replaceFirst("^\\[.*?\\] ", "");
+    return ExceptionCauses.reasonOf(ExceptionCauses.root(failure)).replaceFirst("^\\[.*?\\] ", "");
   }
 }

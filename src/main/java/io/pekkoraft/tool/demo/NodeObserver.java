@@ -3,7 +3,7 @@ package io.pekkoraft.tool.demo;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.core.group.Explanations;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -131,7 +131,7 @@ final class NodeObserver {
   }
 
   private static CompletionStage<Optional<RaftStatus>> status(ActorSystem<?> system) {
-    return Explanations.ofLocalPeers(system, POLL_TIMEOUT)
+    return ExplanationCollector.ofLocalPeers(system, POLL_TIMEOUT)
         .thenApply(
             peers ->
                 peers.stream()

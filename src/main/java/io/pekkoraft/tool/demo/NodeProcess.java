@@ -5,7 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.settings.UnknownSettingsCheck;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.tls.ArteryTls;
@@ -88,7 +88,7 @@ public final class NodeProcess {
   }
 
   private static boolean isBindFailure(Throwable failure) {
-    return Causes.of(failure).stream()
+    return ExceptionCauses.of(failure).stream()
         .anyMatch(cause -> cause.getClass().getSimpleName().equals("RemoteTransportException"));
   }
 

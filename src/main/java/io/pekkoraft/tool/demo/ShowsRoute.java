@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.node.http.ProblemException;
 import io.pekkoraft.internal.node.http.RaftJson;
@@ -145,7 +145,7 @@ final class ShowsRoute extends AllDirectives {
     if (failure == null) {
       return reply;
     }
-    var cause = Causes.unwrapped(failure);
+    var cause = ExceptionCauses.unwrapped(failure);
     if (cause instanceof TimeoutException) {
       throw new ProblemException(
           StatusCodes.GATEWAY_TIMEOUT,

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.tool.demo.TicketOffice.GetShow;
 import java.time.Duration;
 import java.util.Locale;
@@ -81,7 +81,9 @@ public final class TicketOfficeDemo {
 
   private static <T> void awaitAll(Stream<CompletionStage<T>> stages) {
     try {
-      Stages.all(stages.toList()).orTimeout(NODES_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+      CompletionStages.all(stages.toList())
+          .orTimeout(NODES_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof TimeoutException
           ? new IllegalStateException(

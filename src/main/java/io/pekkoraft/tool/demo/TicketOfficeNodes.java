@@ -3,7 +3,7 @@ package io.pekkoraft.tool.demo;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.node.http.ProblemException;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
@@ -216,7 +216,7 @@ final class TicketOfficeNodes {
   /** Terminates all nodes at the same time. Completes when all have terminated. */
   CompletionStage<Done> terminate() {
     running().forEach(TicketOfficeNode::terminate);
-    return Stages.all(slots.values().stream().map(NodeSlot::systemTerminated).toList())
+    return CompletionStages.all(slots.values().stream().map(NodeSlot::systemTerminated).toList())
         .thenApply(all -> Done.done());
   }
 

@@ -13,13 +13,13 @@ final class AkkaClasses {
 
   private AkkaClasses() {}
 
-  static Optional<Payload> payloadOf(Item item) {
-    if (item instanceof Item.Event event) {
+  static Optional<Payload> payloadOf(EntityItem item) {
+    if (item instanceof EntityItem.Event event) {
       return Optional.of(event.value().payload());
-    } else if (item instanceof Item.Snapshot snapshot) {
+    } else if (item instanceof EntityItem.Snapshot snapshot) {
       return Optional.of(snapshot.value().payload());
     }
-    return item instanceof Item.State state ? Optional.of(state.payload()) : Optional.empty();
+    return item instanceof EntityItem.State state ? Optional.of(state.payload()) : Optional.empty();
   }
 
   /** Empty unless Pekko has that class: an application may have its own in Akka's package. */
@@ -31,10 +31,10 @@ final class AkkaClasses {
             name -> AkkaClasses.class.getResource("/" + name.replace('.', '/') + ".class") != null);
   }
 
-  static Row renamed(Row row) {
+  static SourceRow renamed(SourceRow row) {
     return payloadOf(row.item())
         .flatMap(AkkaClasses::renamed)
-        .map(payload -> new Row(row.id(), withPayload(row.item(), payload), row.offset()))
+        .map(payload -> new SourceRow(row.id(), withPayload(row.item(), payload), row.offset()))
         .orElse(row);
   }
 
@@ -43,14 +43,14 @@ final class AkkaClasses {
         .map(name -> new Payload(payload.serializerId(), name, payload.bytes()));
   }
 
-  private static Item withPayload(Item item, Payload payload) {
-    if (item instanceof Item.Snapshot snapshot) {
+  private static EntityItem withPayload(EntityItem item, Payload payload) {
+    if (item instanceof EntityItem.Snapshot snapshot) {
       var old = snapshot.value();
-      return new Item.Snapshot(
+      return new EntityItem.Snapshot(
           new SnapshotRecord(old.sequenceNr(), old.timestamp(), payload, old.metadata()));
-    } else if (item instanceof Item.State state) {
-      return new Item.State(state.revision(), state.timestamp(), payload, state.tag());
+    } else if (item instanceof EntityItem.State state) {
+      return new EntityItem.State(state.revision(), state.timestamp(), payload, state.tag());
     }
-    return new Item.Event(((Item.Event) item).value().withPayload(payload));
+    return new EntityItem.Event(((EntityItem.Event) item).value().withPayload(payload));
   }
 }

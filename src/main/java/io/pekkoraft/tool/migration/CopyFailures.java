@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.util.Objects;
 import java.util.function.Supplier;
 
@@ -31,7 +31,7 @@ public final class CopyFailures {
     try {
       return steps.get();
     } catch (RuntimeException e) {
-      var cause = Causes.unwrapped(e);
+      var cause = ExceptionCauses.unwrapped(e);
       throw new IllegalStateException(
           Objects.requireNonNullElse(cause.getMessage(), cause) + "\n" + consequence, cause);
     }

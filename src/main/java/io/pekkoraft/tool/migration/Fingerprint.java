@@ -31,8 +31,8 @@ public record Fingerprint(Rows events, Rows snapshots, Rows state) {
   public record Rows(long last, long count, long hash, long maxBytes) {
     static final Rows NONE = new Rows(-1, 0, 0, 0);
 
-    public static Rows of(Item item, long hash) {
-      var count = item instanceof Item.Deletion || item instanceof Item.Head ? 0 : 1;
+    public static Rows of(EntityItem item, long hash) {
+      var count = item instanceof EntityItem.Deletion || item instanceof EntityItem.Head ? 0 : 1;
       return new Rows(item.number(), count, hash, item.bytes());
     }
 

@@ -14,7 +14,7 @@ import java.util.UUID;
  * the last offsets of the store. The log counts only while one of them matches.
  *
  * @param mark is in the event store while the import is unfinished: see {@link RaftStorage#mark}
- * @param source see {@link Source#identity}
+ * @param source see {@link MigrationSource#identity}
  * @param isEndInDoubt whether the last run seems to have been killed right after it removed the
  *     mark. That write might also be an application's, so the next run must not change any id
  */
@@ -31,7 +31,7 @@ record ImportLog(
    *
    * @throws IllegalStateException if the target has other data
    */
-  static ImportLog of(DiskTables store, RaftStorage target, Source source) {
+  static ImportLog of(DiskTables store, RaftStorage target, MigrationSource source) {
     var mark = target.mark();
     var header = store.table(HEADERS).get(DiskTables.key(target.name())).map(RecordInput::new);
     if (header.isPresent()) {

@@ -13,8 +13,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides for each persistence id what a run of an {@link Import} must remove from the target and
- * copy from the source. Making a plan changes neither side, so it also serves as the dry run.
+ * Decides for each persistence id what a run of an {@link JournalImport} must remove from the
+ * target and copy from the source. Making a plan changes neither side, so it also serves as the dry
+ * run.
  *
  * <p>It takes two steps. The first compares the fingerprints of both sides, and so finds the ids
  * that differ. The second reads only the rows of these ids that follow the copied ones. If their
@@ -46,7 +47,7 @@ final class ImportPlan {
   private final FingerprintTable outdatedIds;
   private final FingerprintTable outdatedSnapshots;
   private long changedIds;
-  private Totals unchanged = new Totals(0, 0, 0, 0);
+  private CopyTotals unchanged = new CopyTotals(0, 0, 0, 0);
 
   private ImportPlan(SourceIndex source, ScanContext scan, DiskTables tables, PassRunner passes) {
     this.source = source;
@@ -191,7 +192,7 @@ final class ImportPlan {
   }
 
   /** Counts the rows of the ids that are equal on both sides. */
-  Totals unchanged() {
+  CopyTotals unchanged() {
     return unchanged;
   }
 }

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -89,7 +89,7 @@ public record PassRunner(Progress progress) {
             .thenRun(() -> advance(chunk))
             .whenComplete(
                 (done, thrown) -> {
-                  if (Causes.unwrapped(thrown) instanceof Obstacle obstacle) {
+                  if (ExceptionCauses.unwrapped(thrown) instanceof Obstacle obstacle) {
                     obstacles.add(obstacle.getMessage());
                   } else if (thrown != null) {
                     failure.completeExceptionally(thrown);

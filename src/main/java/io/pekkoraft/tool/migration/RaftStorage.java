@@ -2,7 +2,7 @@ package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.node.Node;
@@ -232,10 +232,10 @@ public final class RaftStorage {
   }
 
   /**
-   * The rows of an id, in the order of {@link Item}. Only events have their offsets. The stream
-   * loads one page at a time.
+   * The rows of an id, in the order of {@link EntityItem}. Only events have their offsets. The
+   * stream loads one page at a time.
    */
-  public Stream<Row> read(String localId) {
+  public Stream<SourceRow> read(String localId) {
     var id = qualify(localId);
     var first = eventsAfter(id, 0);
     var events =
@@ -248,18 +248,24 @@ public final class RaftStorage {
     var snapshots =
         Paging.stream(
             snapshotUpTo(id, Long.MAX_VALUE), last -> snapshotUpTo(id, last.sequenceNr() - 1));
-    Function<Item, Row> toRow = item -> new Row(localId, item, 0);
+    Function<EntityItem, SourceRow> toRow = item -> new SourceRow(localId, item, 0);
     return Paging.concat(
         List.of(
-            Stream.of(first.deletedTo()).filter(to -> to > 0).map(Item.Deletion::new).map(toRow),
+            Stream.of(first.deletedTo())
+                .filter(to -> to > 0)
+                .map(EntityItem.Deletion::new)
+                .map(toRow),
             events,
-            snapshots.map(Item.Snapshot::new).map(toRow),
+            snapshots.map(EntityItem.Snapshot::new).map(toRow),
             ask(new LoadState(id)).map(RaftStorage::itemOf).map(toRow).stream()));
   }
 
-  private static List<Row> rowsOf(String id, EventPage page) {
+  private static List<SourceRow> rowsOf(String id, EventPage page) {
     return IntStream.range(0, page.events().size())
-        .mapToObj(i -> new Row(id, new Item.Event(page.events().get(i)), page.offsets().get(i)))
+        .mapToObj(
+            i ->
+                new SourceRow(
+                    id, new EntityItem.Event(page.events().get(i)), page.offsets().get(i)))
         .toList();
   }
 
@@ -283,22 +289,24 @@ public final class RaftStorage {
     return ask(new LoadSnapshot(id, SnapshotCriteria.upTo(sequenceNr))).stream().toList();
   }
 
-  private static StateRecord stateOf(Item item) {
+  private static StateRecord stateOf(EntityItem item) {
     var writeId = StateRecord.MIGRATION_WRITE_ID;
-    if (item instanceof Item.DeletedState it) {
+    if (item instanceof EntityItem.DeletedState it) {
       return new StateRecord(it.revision(), it.timestamp(), writeId, Optional.empty(), it.tag());
     }
-    var state = (Item.State) item;
+    var state = (EntityItem.State) item;
     return new StateRecord(
         state.revision(), state.timestamp(), writeId, Optional.of(state.payload()), state.tag());
   }
 
-  private static Item itemOf(StateRecord state) {
+  private static EntityItem itemOf(StateRecord state) {
     return state
         .payload()
-        .<Item>map(
-            payload -> new Item.State(state.revision(), state.timestamp(), payload, state.tag()))
-        .orElseGet(() -> new Item.DeletedState(state.revision(), state.timestamp(), state.tag()));
+        .<EntityItem>map(
+            payload ->
+                new EntityItem.State(state.revision(), state.timestamp(), payload, state.tag()))
+        .orElseGet(
+            () -> new EntityItem.DeletedState(state.revision(), state.timestamp(), state.tag()));
   }
 
   CompletionStage<Done> purge(String localId) {
@@ -311,13 +319,13 @@ public final class RaftStorage {
   }
 
   /** Stores the next rows of one id and part with their offsets, reads them back, and compares. */
-  CompletionStage<Done> write(List<Row> rows) {
+  CompletionStage<Done> write(List<SourceRow> rows) {
     var id = qualify(rows.get(0).id());
     var events = new ArrayList<EventRecord>();
     var offsets = new ArrayList<Long>();
     var steps = done();
     for (var row : rows) {
-      if (row.item() instanceof Item.Event event) {
+      if (row.item() instanceof EntityItem.Event event) {
         events.add(event.value());
         offsets.add(row.offset());
       } else {
@@ -335,7 +343,7 @@ public final class RaftStorage {
     }
     return steps.exceptionally(
         failure -> {
-          var cause = Causes.unwrapped(failure);
+          var cause = ExceptionCauses.unwrapped(failure);
           var place = id + " from " + rows.get(0).item().name();
           throw new IllegalStateException(
               "The target has not stored " + place + " on. " + cause.getMessage(), cause);
@@ -357,22 +365,24 @@ public final class RaftStorage {
             });
   }
 
-  private CompletionStage<Optional<Item>> writeAndRead(String id, Row row) {
-    if (row.item() instanceof Item.Deletion deletion) {
+  private CompletionStage<Optional<EntityItem>> writeAndRead(String id, SourceRow row) {
+    if (row.item() instanceof EntityItem.Deletion deletion) {
       return send(Append.imported(id, List.of(deletion.placeholder()), List.of(row.offset())))
           .thenCompose(done -> send(new DeleteEvents(id, deletion.sequenceNr())))
           .thenCompose(done -> send(new Replay(id, 1, Long.MAX_VALUE, 0)))
-          .thenApply(page -> Optional.of(new Item.Deletion(page.deletedTo())));
-    } else if (row.item() instanceof Item.Head head) {
+          .thenApply(page -> Optional.of(new EntityItem.Deletion(page.deletedTo())));
+    } else if (row.item() instanceof EntityItem.Head head) {
       return send(new ImportHead(
               id, head.deletedTo(), head.erasedAt(), row.offset(), head.exists()))
           .thenCompose(done -> send(new Replay(id, 1, Long.MAX_VALUE, 0)))
           .thenApply(
-              page -> Optional.of(new Item.Head(page.deletedTo(), page.erasedAt(), head.exists())));
-    } else if (row.item() instanceof Item.Snapshot snapshot) {
+              page ->
+                  Optional.of(
+                      new EntityItem.Head(page.deletedTo(), page.erasedAt(), head.exists())));
+    } else if (row.item() instanceof EntityItem.Snapshot snapshot) {
       return send(new SaveSnapshot(id, snapshot.value()))
           .thenCompose(done -> send(new LoadSnapshot(id, SnapshotCriteria.ALL)))
-          .thenApply(read -> read.map(Item.Snapshot::new));
+          .thenApply(read -> read.map(EntityItem.Snapshot::new));
     }
     return send(new SaveState(id, stateOf(row.item()), row.offset()))
         .thenCompose(done -> send(new LoadState(id)))

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +14,7 @@ final class RowBatch {
   private static final int MAX_ROWS_OF_ID = 256;
 
   private final RaftStorage target;
-  private final Map<String, List<Row>> rowsById = new LinkedHashMap<>();
+  private final Map<String, List<SourceRow>> rowsById = new LinkedHashMap<>();
   private long bytes;
 
   RowBatch(RaftStorage target) {
@@ -22,14 +22,14 @@ final class RowBatch {
   }
 
   /** A large row is written alone. */
-  void add(Row row) {
+  void add(SourceRow row) {
     if (bytes + row.item().bytes() > MAX_BYTES
         || rowsById.getOrDefault(row.id(), List.of()).size() == MAX_ROWS_OF_ID) {
       flush();
     }
     var rows = rowsById.computeIfAbsent(row.id(), absent -> new ArrayList<>());
-    if (row.item() instanceof Item.Deletion) { // It covers the earlier ones.
-      rows.removeIf(earlier -> earlier.item() instanceof Item.Deletion);
+    if (row.item() instanceof EntityItem.Deletion) { // It covers the earlier ones.
+      rows.removeIf(earlier -> earlier.item() instanceof EntityItem.Deletion);
     }
     rows.add(row);
     bytes += row.item().bytes();
@@ -37,7 +37,7 @@ final class RowBatch {
 
   /** No write is under way when it returns or fails. */
   void flush() {
-    Stages.all(rowsById.values().stream().map(target::write).toList()).join();
+    CompletionStages.all(rowsById.values().stream().map(target::write).toList()).join();
     rowsById.clear();
     bytes = 0;
   }

@@ -15,7 +15,7 @@ import io.pekkoraft.tool.migration.Fingerprint.Part;
  * @param renamesAkkaClasses see {@link AkkaClasses}
  */
 public record RowRules(
-    Findings findings,
+    SourceFindings findings,
     boolean skipsOutdatedSnapshots,
     boolean acceptsUnorderedOffsets,
     boolean renamesAkkaClasses) {
@@ -24,7 +24,7 @@ public record RowRules(
 
   /** A row without its content. */
   public record Outline(Part part, String id, long number, long offset, long bytes) {
-    static Outline of(Row row) {
+    static Outline of(SourceRow row) {
       var item = row.item();
       return new Outline(item.part(), row.id(), item.number(), row.offset(), item.bytes());
     }
@@ -92,7 +92,7 @@ public record RowRules(
   }
 
   /** The row to store. A running application may have replaced the one that was checked. */
-  Row renamed(Row row) {
+  SourceRow renamed(SourceRow row) {
     var renamed = AkkaClasses.renamed(row);
     CopyFailures.require(renamesAkkaClasses || renamed == row, CopyFailures.MOVED);
     return renamed;

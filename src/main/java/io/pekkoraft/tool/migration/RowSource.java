@@ -6,12 +6,12 @@ import java.util.function.Consumer;
  * A source that is read as a whole in each run. A {@link RowSpool} sorts and checks its rows, and
  * finds those that have changed since the last run.
  */
-public interface RowSource extends Source {
+public interface RowSource extends MigrationSource {
   /**
    * Passes on all rows, in any order and from any threads. An unchanged source must give the same
    * rows each time, with the same offsets.
    */
-  void read(ScanContext scan, Consumer<Row> rows);
+  void read(ScanContext scan, Consumer<SourceRow> rows);
 
   /**
    * Whether an application may write it. The final copy then reads it a second time, with another

@@ -40,10 +40,10 @@ final class RowSpool implements SourceIndex {
     this.offsets = scan.table("spool-offsets");
   }
 
-  private record Stored(byte[] key, Row row, Rows fingerprint) {
+  private record Stored(byte[] key, SourceRow row, Rows fingerprint) {
     static Stored decode(DiskTables.Entry entry) {
       var in = new RecordInput(entry.value());
-      var row = new Row(in.text(), Item.read(in), in.number());
+      var row = new SourceRow(in.text(), EntityItem.read(in), in.number());
       return new Stored(entry.key(), row, Rows.of(row.item(), in.number()));
     }
 
@@ -70,13 +70,13 @@ final class RowSpool implements SourceIndex {
         rows.delete(stored.key);
         continue;
       }
-      if (!(row.item() instanceof Item.Head)) {
+      if (!(row.item() instanceof EntityItem.Head)) {
         check(row, previousOffset, successor);
       }
       sum = sum.plus(stored.fingerprint);
-      previousOffset = row.item() instanceof Item.Event ? row.offset() : previousOffset;
+      previousOffset = row.item() instanceof EntityItem.Event ? row.offset() : previousOffset;
       if (successor.isEmpty()) {
-        if (row.item() instanceof Item.Deletion && sum.count() > 0) {
+        if (row.item() instanceof EntityItem.Deletion && sum.count() > 0) {
           rules.reportDeletedEnd(Outline.of(row));
         }
         fingerprints.accept(row.id(), Fingerprint.NONE.plus(row.item().part(), sum));
@@ -86,7 +86,7 @@ final class RowSpool implements SourceIndex {
     }
   }
 
-  private void add(Row row, long serial) {
+  private void add(SourceRow row, long serial) {
     var record = encode(row);
     var hash = hashOf(record);
     sumOfHashes.addAndGet(hash);
@@ -95,14 +95,14 @@ final class RowSpool implements SourceIndex {
         record.number(hash).toArray());
   }
 
-  private boolean isSkipped(Item outdated) {
+  private boolean isSkipped(EntityItem outdated) {
     return rules.skipsOutdatedSnapshots()
-        && outdated instanceof Item.Snapshot
+        && outdated instanceof EntityItem.Snapshot
         && outdated.bytes() > RowRules.maxBytes(Part.SNAPSHOTS);
   }
 
   /** Sees each row that is copied, in the sorted order. */
-  private void check(Row row, long previousOffset, Optional<Row> successor) {
+  private void check(SourceRow row, long previousOffset, Optional<SourceRow> successor) {
     var outline = Outline.of(row);
     var part = outline.part();
     var isNative = source.hasNativeOffsets();
@@ -127,7 +127,7 @@ final class RowSpool implements SourceIndex {
   }
 
   @Override
-  public void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> consumer) {
+  public void read(Part part, List<Range> ranges, BiConsumer<SourceRow, Rows> consumer) {
     for (var range : ranges) {
       rows.entries(
               DiskTables.key(range.id(), part.ordinal(), range.after() + 1),
@@ -151,7 +151,7 @@ final class RowSpool implements SourceIndex {
     return sum.get() == sumOfHashes.get();
   }
 
-  private static RecordOutput encode(Row row) {
+  private static RecordOutput encode(SourceRow row) {
     return row.item().write(new RecordOutput().text(row.id())).number(row.offset());
   }
 

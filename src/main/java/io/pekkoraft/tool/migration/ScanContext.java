@@ -31,7 +31,7 @@ public final class ScanContext {
     this.qualify = qualify;
   }
 
-  public Findings findings() {
+  public SourceFindings findings() {
     return rules.findings();
   }
 
@@ -66,6 +66,6 @@ public final class ScanContext {
   /** A further scan, whose findings are not printed. */
   ScanContext repeated() {
     return new ScanContext(
-        new RowRules(new Findings(line -> {}), false, false, false), scratch, qualify);
+        new RowRules(new SourceFindings(line -> {}), false, false, false), scratch, qualify);
   }
 }

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Reads a {@link Source} by persistence id, during one run. It gives the fingerprints of all ids
- * first, and then only the rows that the target lacks. A database that can compute fingerprints
- * implements it directly; all other sources get a {@link RowSpool}. Thread-safe.
+ * Reads a {@link MigrationSource} by persistence id, during one run. It gives the fingerprints of
+ * all ids first, and then only the rows that the target lacks. A database that can compute
+ * fingerprints implements it directly; all other sources get a {@link RowSpool}. Thread-safe.
  */
 public interface SourceIndex {
   /**
@@ -28,7 +28,7 @@ public interface SourceIndex {
   default void check(Part part, List<Range> ranges) {}
 
   /** Passes on each row with its fingerprint. The rows of an id come by ascending number. */
-  void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> rows);
+  void read(Part part, List<Range> ranges, BiConsumer<SourceRow, Rows> rows);
 
   /** Whether the source still has the rows of the scan, and no write is about to change them. */
   boolean isAtRest();

@@ -12,7 +12,7 @@ import io.pekkoraft.Futures;
 import io.pekkoraft.LongRun;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.internal.cluster.downing.Downing;
+import io.pekkoraft.internal.cluster.downing.DowningExtension;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -123,7 +123,7 @@ class FullStopTest {
             }
           }
         };
-    var logger = (Logger) LoggerFactory.getLogger(Downing.class);
+    var logger = (Logger) LoggerFactory.getLogger(DowningExtension.class);
     var level = logger.getLevel();
     appender.start();
     logger.addAppender(appender);

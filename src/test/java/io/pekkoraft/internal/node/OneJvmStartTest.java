@@ -11,7 +11,7 @@ import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.core.group.Explanations;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -61,7 +61,7 @@ class OneJvmStartTest {
             .ready());
     writeToEachGroup(1);
 
-    assertThat(await(Explanations.ofLocalPeers(kit.system(), TIMEOUT)))
+    assertThat(await(ExplanationCollector.ofLocalPeers(kit.system(), TIMEOUT)))
         .as("one peer of the event group and one of the placement group")
         .hasSize(2);
   }

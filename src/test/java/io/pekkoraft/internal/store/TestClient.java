@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 /** An {@link EventClient} of a test, which knows the requests of projections as a node's does. */
 public interface TestClient extends EventClient {
   @Override
-  default CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout) {
+  default CompletionStage<DeletionHolds> holds(boolean mayBeStale, Duration timeout) {
     return ProjectionCalls.PROTOCOL.holds(this, mayBeStale, timeout);
   }
 }

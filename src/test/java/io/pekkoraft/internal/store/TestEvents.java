@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -89,7 +89,7 @@ public final class TestEvents {
   /** The failure of a future that has already failed. */
   public static Throwable failureOf(CompletableFuture<?> future) {
     assertThat(future).isCompletedExceptionally();
-    return Causes.unwrapped(future.handle((result, failure) -> failure).join());
+    return ExceptionCauses.unwrapped(future.handle((result, failure) -> failure).join());
   }
 
   /** A persistence id that belongs to the given one of {@code groups} groups. */

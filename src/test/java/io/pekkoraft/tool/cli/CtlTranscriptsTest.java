@@ -18,6 +18,7 @@ import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.internal.node.http.RaftRoutes;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
@@ -27,7 +28,6 @@ import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.StateRecord;
@@ -228,7 +228,7 @@ class CtlTranscriptsTest {
               "the view late starts after retention has deleted an event",
               () -> {
                 store(new DeleteEvents("Cart|1", 1));
-                store(new Sweep("Cart|1", Optional.of(Holds.EXPIRED)));
+                store(new Sweep("Cart|1", Optional.of(DeletionHolds.EXPIRED)));
                 run(
                     RaftProjection.exactlyOnce(
                         ProjectionId.of("late", "all"),

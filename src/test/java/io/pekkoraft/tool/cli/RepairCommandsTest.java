@@ -16,10 +16,11 @@ import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.core.common.util.Stages;
-import io.pekkoraft.internal.ops.repair.Cleanup;
-import io.pekkoraft.internal.ops.repair.Cleanup.Data;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
+import io.pekkoraft.internal.ops.repair.CleanupScope.Data;
 import io.pekkoraft.internal.ops.repair.RepairReport.Status;
+import io.pekkoraft.internal.store.EntityInventory;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -30,7 +31,6 @@ import io.pekkoraft.internal.store.EventRequest.LoadState;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.IdSummary;
-import io.pekkoraft.internal.store.Inventory;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.StateRecord;
@@ -152,7 +152,7 @@ class RepairCommandsTest {
     return await(PluginStore.get(system).ask(request));
   }
 
-  private Inventory inventory(String id) throws Exception {
+  private EntityInventory inventory(String id) throws Exception {
     return store(new Inspect(id));
   }
 
@@ -346,7 +346,7 @@ class RepairCommandsTest {
     var plugin = PluginStore.get(system);
     var ids = IntStream.range(0, 600).mapToObj(it -> "Order|" + it);
     await(
-        Stages.all(
+        CompletionStages.all(
             ids.map(
                     id ->
                         plugin
@@ -406,7 +406,7 @@ class RepairCommandsTest {
   void writtenSincePreview() throws Exception {
     append("late-1", "a");
     append("late-2", "a");
-    var cleanup = Cleanup.ofPrefix(Data.ENTITIES, "late-");
+    var cleanup = CleanupScope.ofPrefix(Data.ENTITIES, "late-");
     var preview = await(new Repairs(system).preview(cleanup));
     append("late-2", "b");
     append("late-3", "a");

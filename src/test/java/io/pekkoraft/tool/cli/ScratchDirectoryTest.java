@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.backup.ScratchArea;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ScratchDirectoryTest {
   @TempDir Path parent;
 
-  private static Path fill(Scratch scratch) {
+  private static Path fill(ScratchArea scratch) {
     scratch.files().append(scratch.directory().resolve("data"), Bytes.wrap(new byte[1]));
     return scratch.directory();
   }
@@ -72,7 +72,7 @@ class ScratchDirectoryTest {
         .use(
             running -> {
               var own = age(fill(running));
-              new ScratchDirectory(parent).use(Scratch::directory);
+              new ScratchDirectory(parent).use(ScratchArea::directory);
               return assertThat(own.resolve("data")).exists();
             });
 

@@ -15,7 +15,7 @@ public final class PipelineParts {
     return new ScanContext(rules, tables, id -> id);
   }
 
-  public static void requireNoObstacles(Findings findings) {
+  public static void requireNoObstacles(SourceFindings findings) {
     findings.requireNoObstacles();
   }
 

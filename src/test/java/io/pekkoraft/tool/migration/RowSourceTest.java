@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
 class RowSourceTest implements RowSource, PassRunner.Progress {
-  private final List<Row> rows = new ArrayList<>();
+  private final List<SourceRow> rows = new ArrayList<>();
   private final List<String> report = new ArrayList<>();
   private final Map<String, Long> idsByPass = new HashMap<>();
   private PersistenceSystems systems;
@@ -62,7 +62,7 @@ class RowSourceTest implements RowSource, PassRunner.Progress {
   }
 
   @Override
-  public void read(ScanContext scan, Consumer<Row> consumer) {
+  public void read(ScanContext scan, Consumer<SourceRow> consumer) {
     Collections.shuffle(rows, new Random(1));
     rows.forEach(consumer);
   }
@@ -93,12 +93,12 @@ class RowSourceTest implements RowSource, PassRunner.Progress {
     journal = new RaftStorage(system, Namespace.named(UUID.randomUUID().toString()));
   }
 
-  private Import plan(boolean isLenient) {
-    var rules = new RowRules(new Findings(report::add), isLenient, isLenient, false);
-    return Import.plan(this, journal, rules, new PassRunner(this));
+  private JournalImport plan(boolean isLenient) {
+    var rules = new RowRules(new SourceFindings(report::add), isLenient, isLenient, false);
+    return JournalImport.plan(this, journal, rules, new PassRunner(this));
   }
 
-  private Totals finish(boolean isLenient) {
+  private CopyTotals finish(boolean isLenient) {
     try (var run = plan(isLenient)) {
       return run.finish();
     }
@@ -108,29 +108,29 @@ class RowSourceTest implements RowSource, PassRunner.Progress {
     return new Payload(-7, "m", Bytes.wrap(new byte[bytes]));
   }
 
-  private Item add(String id, Item item, long offset) {
-    rows.add(new Row(id, item, offset));
+  private EntityItem add(String id, EntityItem item, long offset) {
+    rows.add(new SourceRow(id, item, offset));
     return item;
   }
 
-  private Item event(String id, long number, long offset) {
+  private EntityItem event(String id, long number, long offset) {
     var event =
         new EventRecord(number, 5, "w", payload(600), "v1", Optional.of(payload(1)), Set.of("t"));
-    return add(id, new Item.Event(event), offset);
+    return add(id, new EntityItem.Event(event), offset);
   }
 
-  private Item snapshot(String id, long number, int bytes) {
-    return add(id, new Item.Snapshot(new SnapshotRecord(number, 5, payload(bytes))), 0);
+  private EntityItem snapshot(String id, long number, int bytes) {
+    return add(id, new EntityItem.Snapshot(new SnapshotRecord(number, 5, payload(bytes))), 0);
   }
 
   @Test
   @DisplayName("rows in any order are copied, and a second run writes only what has changed")
   void repeatedCopy() {
-    var expected = new ArrayList<>(List.of(add("long", new Item.Deletion(9), 9)));
+    var expected = new ArrayList<>(List.of(add("long", new EntityItem.Deletion(9), 9)));
     LongStream.range(10, 1000).forEach(number -> expected.add(event("long", number, number)));
-    add("long", new Item.Deletion(1000), 1000);
+    add("long", new EntityItem.Deletion(1000), 1000);
     expected.add(event("long", 1001, 1001));
-    var state = add("same", new Item.State(7, 5, payload(1), "t"), 10);
+    var state = add("same", new EntityItem.State(7, 5, payload(1), "t"), 10);
     event("edited", 1, 1);
     event("removed", 1, 2);
     finish(false);
@@ -140,11 +140,11 @@ class RowSourceTest implements RowSource, PassRunner.Progress {
     expected.add(event("long", 1002, 1002));
     expected.add(snapshot("long", 0, 1));
 
-    assertThat(finish(false)).isEqualTo(new Totals(3, 993, 1, 1));
+    assertThat(finish(false)).isEqualTo(new CopyTotals(3, 993, 1, 1));
     assertThat(idsByPass).containsEntry("removing changed ids", 2L).containsEntry("copying", 2L);
-    assertThat(journal.read("long").map(Row::item).toList()).isEqualTo(expected);
-    assertThat(journal.read("same").map(Row::item)).containsExactly(state);
-    assertThat(journal.read("removed").map(Row::item)).isEmpty();
+    assertThat(journal.read("long").map(SourceRow::item).toList()).isEqualTo(expected);
+    assertThat(journal.read("same").map(SourceRow::item)).containsExactly(state);
+    assertThat(journal.read("removed").map(SourceRow::item)).isEmpty();
     assertThat(journal.workDirectory().resolve("run")).as("the payloads").doesNotExist();
   }
 
@@ -180,7 +180,7 @@ class RowSourceTest implements RowSource, PassRunner.Progress {
     event("twice", 1, 1);
     event("twice", 1, 2);
     event("cut", 1, 3);
-    add("cut", new Item.Deletion(2), 4);
+    add("cut", new EntityItem.Deletion(2), 4);
     event("zero", 0, 5);
     event("far", 1, Offsets.IMPORT_LIMIT);
     IntStream.range(0, 100).forEach(i -> event("colliding" + i, 1, 3));
@@ -207,7 +207,7 @@ class RowSourceTest implements RowSource, PassRunner.Progress {
         .hasMessageContainingAll("--accept-unordered-offsets", "--skip-outdated-snapshots");
     report.clear();
 
-    assertThat(finish(true)).isEqualTo(new Totals(1, 2, 1, 0));
+    assertThat(finish(true)).isEqualTo(new CopyTotals(1, 2, 1, 0));
     assertThat(report)
         .map(line -> line.split("\t")[0])
         .containsExactly("Event 2 of a", "Snapshot 1 of a");
@@ -218,13 +218,13 @@ class RowSourceTest implements RowSource, PassRunner.Progress {
   void longNames() {
     var longest = "ü".repeat(2029);
     event(longest, 1, 1);
-    add("fits", new Item.State(1, 5, payload(1), longest), 1);
+    add("fits", new EntityItem.State(1, 5, payload(1), longest), 1);
     finish(false);
     var tooLong = longest + "x";
     event(tooLong, 1, 2);
-    add("state", new Item.State(1, 5, payload(1), tooLong), 2);
+    add("state", new EntityItem.State(1, 5, payload(1), tooLong), 2);
     var tagged = new EventRecord(1, 5, "w", payload(1), "", Optional.empty(), Set.of(tooLong));
-    add("event", new Item.Event(tagged), 3);
+    add("event", new EntityItem.Event(tagged), 3);
 
     assertThatThrownBy(() -> plan(false).close())
         .hasMessageContainingAll(
@@ -239,7 +239,7 @@ class RowSourceTest implements RowSource, PassRunner.Progress {
     event("a", 1, 1);
     failAfterRemovingMark();
 
-    assertThat(finish(false)).isEqualTo(new Totals(1, 1, 0, 0));
+    assertThat(finish(false)).isEqualTo(new CopyTotals(1, 1, 0, 0));
 
     failAfterRemovingMark();
     var slice = Slices.sliceOf(Namespace.MIGRATION_MARKS.qualify(""));

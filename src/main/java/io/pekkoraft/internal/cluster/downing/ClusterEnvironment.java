@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.cluster.downing;
 
-import io.pekkoraft.internal.cluster.downing.rules.Environment;
-import io.pekkoraft.internal.cluster.downing.rules.Environment.ProcessState;
+import io.pekkoraft.internal.cluster.downing.rules.DowningEnvironment;
+import io.pekkoraft.internal.cluster.downing.rules.DowningEnvironment.ProcessState;
 import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage;
 import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage.Grant;
 import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage.Renewal;
@@ -26,13 +26,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The {@link Environment} of a real node. Not thread-safe. */
-final class ClusterEnvironment implements Environment {
-  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
+/** The {@link DowningEnvironment} of a real node. Not thread-safe. */
+final class ClusterEnvironment implements DowningEnvironment {
+  private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);
   private static final String SERVICE = "raft-leases";
 
-  private final Members cluster;
-  private final Downing downing;
+  private final ClusterMembers cluster;
+  private final DowningExtension downing;
   private final ActorSystem<?> system;
   private final ClusterClock clock;
   private final Consumer<byte[]> inbox;
@@ -43,9 +43,9 @@ final class ClusterEnvironment implements Environment {
   /**
    * @param inbox receives the messages for this node, on any thread
    */
-  ClusterEnvironment(ActorSystem<?> system, Members cluster, Consumer<byte[]> inbox) {
+  ClusterEnvironment(ActorSystem<?> system, ClusterMembers cluster, Consumer<byte[]> inbox) {
     this.cluster = cluster;
-    this.downing = Downing.get(system);
+    this.downing = DowningExtension.get(system);
     this.system = system;
     this.clock = ClusterClock.get(system);
     this.inbox = inbox;

@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
  * It is a classic actor, because a downing provider supplies {@code Props}.
  */
 public final class DowningActor extends AbstractActorWithTimers {
-  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
+  private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);
 
-  private final Downing downing;
+  private final DowningExtension downing;
   private final DowningNode node;
 
   private record Tick() implements DeadLetterSuppression {}
@@ -29,18 +29,18 @@ public final class DowningActor extends AbstractActorWithTimers {
   /**
    * @param cluster is called inside the actor, because Pekko Cluster creates it while it starts
    */
-  public static Props props(Supplier<Members> cluster) {
+  public static Props props(Supplier<ClusterMembers> cluster) {
     return Props.create(DowningActor.class, () -> new DowningActor(cluster.get()))
         // Without this, Pekko would use the default dispatcher, which the application may block.
         .withDispatcher(RaftDispatchers.TIMERS_ID);
   }
 
-  private DowningActor(Members cluster) {
+  private DowningActor(ClusterMembers cluster) {
     var system = Adapter.toTyped(getContext().getSystem());
     var self = getSelf();
     var environment =
         new ClusterEnvironment(system, cluster, content -> self.tell(new Received(content), self));
-    this.downing = Downing.get(system);
+    this.downing = DowningExtension.get(system);
     this.node =
         new DowningNode(
             cluster.self(),

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /** Finds the settings of an application that defeat the {@link QuorumDowningProvider}. */
 public final class DowningConfigCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
+  private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);
   private static final String CLUSTER = "pekko.cluster.";
   private static final String SHARD_LEASE = "sharding.use-lease";
   private static final String OWN_LEASE = "pekko-raft.lease";

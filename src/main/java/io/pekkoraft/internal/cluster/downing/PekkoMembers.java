@@ -12,8 +12,8 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 
-/** Implements {@link Members} with Pekko's cluster extension. */
-record PekkoMembers(Cluster cluster) implements Members {
+/** Implements {@link ClusterMembers} with Pekko's cluster extension. */
+record PekkoMembers(Cluster cluster) implements ClusterMembers {
   private static final Map<MemberStatus, Status> STATUSES =
       Map.of(
           MemberStatus.joining(), Status.JOINING,

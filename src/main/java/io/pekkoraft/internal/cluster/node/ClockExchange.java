@@ -9,7 +9,7 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.core.transport.node.ClockedCalls;
 import java.time.Duration;
@@ -82,7 +82,7 @@ final class ClockExchange {
                 .filter(time -> time.compareTo(URGENT_PERIOD) < 0)
                 .isPresent();
     var timer =
-        Timers.once(
+        SchedulerTimers.once(
             system.scheduler(),
             isUrgent ? URGENT_INTERVAL : INTERVAL,
             this::tick,

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -49,7 +49,7 @@ final class ClusterModeCheck {
 
   private static void refuseClusterSettings(Config config) {
     var setting =
-        Includes.hasCluster(config)
+        IncludedConfigs.hasCluster(config)
             ? Optional.of("the include " + includeOf(config))
             : Stream.of(SEED_NODES, "pekko.cluster.downing-provider-class", ROLE)
                 .filter(key -> isSet(config, key))
@@ -73,7 +73,7 @@ final class ClusterModeCheck {
   /** A join in code can't be foreseen, but such an application has chosen the provider itself. */
   private static void requireWayToJoin(ActorSystem<?> system) {
     var config = system.settings().config();
-    if (Includes.isFromClusterInclude(config, PROVIDER)
+    if (IncludedConfigs.isFromClusterInclude(config, PROVIDER)
         && !isSet(config, SEED_NODES)
         && !PekkoCluster.of(system, "").usesBootstrap()
         && !ClusterPlacement.hasSavedTable(system)) {
@@ -89,7 +89,7 @@ final class ClusterModeCheck {
   }
 
   private static String includeOf(Config config) {
-    return Includes.isWithoutJournal(config) ? "pekko-raft-cluster" : "pekko-raft";
+    return IncludedConfigs.isWithoutJournal(config) ? "pekko-raft-cluster" : "pekko-raft";
   }
 
   private static String adviceForOneJvm(Config config) {

@@ -2,15 +2,15 @@ package io.pekkoraft.internal.cluster.node;
 
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
-import io.pekkoraft.internal.cluster.downing.Downing;
 import io.pekkoraft.internal.cluster.downing.DowningConfigCheck;
+import io.pekkoraft.internal.cluster.downing.DowningExtension;
 import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
 import io.pekkoraft.internal.cluster.placement.MachineGroups;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.StartupRequest;
 import io.pekkoraft.internal.cluster.placement.cluster.MembershipDiagnosis;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.List;
@@ -103,7 +103,7 @@ public final class ClusterNode {
     ClockExchange.start(system, placement);
     placement.start();
     if (placement instanceof ClusterPlacement started) {
-      Downing.get(system).connect(started);
+      DowningExtension.get(system).connect(started);
     }
     STARTED.apply(system).machines = Optional.of(placement.machines());
   }
@@ -137,7 +137,7 @@ public final class ClusterNode {
     placement
         .opened()
         .thenCompose(done -> whenGroupsAnswer())
-        .whenCompleteAsync(Ask.completing(ready), RaftDispatchers.clients(system));
+        .whenCompleteAsync(LocalAsk.completing(ready), RaftDispatchers.clients(system));
     system
         .getWhenTerminated()
         .thenRunAsync(

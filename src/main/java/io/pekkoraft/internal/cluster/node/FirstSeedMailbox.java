@@ -14,7 +14,7 @@ import scala.Option;
 /**
  * The mailbox of the actor with which Pekko's first seed node founds a cluster. Pekko starts that
  * actor before it loads any extension, and it may be done after one round trip. So where the {@link
- * Rejoin} is going to replace the actor, this mailbox keeps it idle until then.
+ * RejoinGuard} is going to replace the actor, this mailbox keeps it idle until then.
  */
 public final class FirstSeedMailbox implements MailboxType {
   public FirstSeedMailbox(ActorSystem.Settings settings, Config config) {}
@@ -22,7 +22,7 @@ public final class FirstSeedMailbox implements MailboxType {
   @Override
   public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
     MailboxHooks.confirm(system.get(), this);
-    return Rejoin.restrictsFirstSeed(Adapter.toTyped(system.get()))
+    return RejoinGuard.restrictsFirstSeed(Adapter.toTyped(system.get()))
         ? new DiscardingQueue()
         : new UnboundedMailbox().create(owner, system);
   }

@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the hooks that depend on private names of Pekko, which any release may change. {@link
- * Rejoin} checks its own, earlier.
+ * RejoinGuard} checks its own, earlier.
  */
 public final class PekkoHooks {
   private static final Logger LOG = LoggerFactory.getLogger(PekkoHooks.class);
@@ -23,7 +23,7 @@ public final class PekkoHooks {
   public static void check(ActorSystem<?> system) {
     var config = system.settings().config();
     RecoveryPermitMailbox.requireInUse(system.classicSystem());
-    if (Rejoin.isDecidedByQuorum(system)) {
+    if (RejoinGuard.isDecidedByQuorum(system)) {
       var settings = config.getConfig("pekko.cluster.failure-detector");
       new QuorumFailureDetector(settings, system.classicSystem().eventStream())
           .requireAddressFromPekko();

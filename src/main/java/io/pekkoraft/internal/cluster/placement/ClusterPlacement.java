@@ -293,7 +293,7 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
-  public Upgrade upgrade() {
+  public FormatUpgrade upgrade() {
     return operations.orElseThrow().upgrade();
   }
 

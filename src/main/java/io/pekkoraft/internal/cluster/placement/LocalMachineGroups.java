@@ -13,7 +13,7 @@ import io.pekkoraft.internal.cluster.placement.plan.MachinePlanner;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.MachineState;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.NewGroup;
@@ -144,7 +144,7 @@ final class LocalMachineGroups implements MachineGroups {
         "The machine group "
             + name
             + " can't start. Check the disk, and restart the application. Cause: "
-            + Causes.reasonOf(failure);
+            + ExceptionCauses.reasonOf(failure);
     LOG.error("{}", reason);
     return reason;
   }

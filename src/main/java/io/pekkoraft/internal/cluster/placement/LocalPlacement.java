@@ -10,7 +10,7 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.settings.LogSize;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.PeerStorage;
@@ -89,7 +89,7 @@ public final class LocalPlacement implements Placement {
               if (failure == null) {
                 placed.complete(Done.done());
               } else {
-                refused.complete(Causes.unwrapped(failure));
+                refused.complete(ExceptionCauses.unwrapped(failure));
               }
             });
   }
@@ -216,9 +216,9 @@ public final class LocalPlacement implements Placement {
   }
 
   @Override
-  public Upgrade upgrade() {
+  public FormatUpgrade upgrade() {
     var self = new UpgradeStatus.Node(system.name(), Optional.of(FormatVersions.SUPPORTED));
-    return new Upgrade(
+    return new FormatUpgrade(
         placementGroup,
         table ->
             new UpgradeStatus(

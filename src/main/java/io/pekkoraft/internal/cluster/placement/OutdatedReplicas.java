@@ -8,7 +8,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
 import io.pekkoraft.internal.cluster.placement.node.KnownPlacement;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.PeerStorage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
@@ -89,7 +89,7 @@ record OutdatedReplicas(
                       + " may still have a replica of "
                       + group
                       + " from before the last recovery, but does not answer ("
-                      + Causes.reasonOf(failure)
+                      + ExceptionCauses.reasonOf(failure)
                       + "). Nothing was changed. Try again, or stop that node and name it as"
                       + " lost.");
             });

@@ -188,5 +188,5 @@ public interface Placement {
   int formatVersion();
 
   /** Call it after {@link #start}. */
-  Upgrade upgrade();
+  FormatUpgrade upgrade();
 }

@@ -13,9 +13,9 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ public final class PlacementOperations {
 
   private CompletionStage<PlacementStatus> status(PlacementTable table) {
     var moves = table.moves().stream().map(move -> moveStatus(table, move)).toList();
-    return Stages.all(moves)
+    return CompletionStages.all(moves)
         .thenApplyAsync(all -> placementStatus(table, all), RaftDispatchers.clients(system));
   }
 
@@ -230,7 +230,7 @@ public final class PlacementOperations {
    * so that a later {@link #status()} shows the change.
    */
   private CompletionStage<Done> applyLocally(PlacementTable changedTable) {
-    return Ask.<PlacementActor.Message, Done>ask(
+    return LocalAsk.<PlacementActor.Message, Done>ask(
             system,
             actor,
             replyTo -> new PlacementActor.TableStored(changedTable, replyTo),
@@ -311,8 +311,8 @@ public final class PlacementOperations {
         knownPlacement, groups, lastWrites, outdatedReplicas, this::applyLocally);
   }
 
-  Upgrade upgrade() {
-    return new Upgrade(placementGroup, this::upgradeStatus, this::applyLocally);
+  FormatUpgrade upgrade() {
+    return new FormatUpgrade(placementGroup, this::upgradeStatus, this::applyLocally);
   }
 
   private UpgradeStatus upgradeStatus(PlacementTable table) {

@@ -9,7 +9,7 @@ import io.pekkoraft.internal.cluster.placement.node.KnownPlacement;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.QuorumRecovery;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -124,7 +124,7 @@ public final class RecoveryOperations {
       times.put(
           choice.group(), lastWrites.of(choice.group(), PlacementTable.peerOn(choice.founder())));
     }
-    return Stages.all(times.values())
+    return CompletionStages.all(times.values())
         .thenApply(all -> planOf(recovery, group -> times.get(group).join()));
   }
 
@@ -182,7 +182,7 @@ public final class RecoveryOperations {
                 asked.add(
                     groups.of(group).admin().status().thenAccept(all -> statuses.put(group, all)));
               }
-              return Stages.all(asked)
+              return CompletionStages.all(asked)
                   .thenCompose(all -> findOutdatedReplicas(table, lost))
                   .thenApply(outdated -> new QuorumRecovery(table, lost, statuses, outdated));
             });
@@ -207,7 +207,7 @@ public final class RecoveryOperations {
         }
       }
     }
-    return Stages.all(asked).thenApply(all -> outdated);
+    return CompletionStages.all(asked).thenApply(all -> outdated);
   }
 
   /**

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.cluster.placement;
 
 import io.pekkoraft.RaftException;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +43,7 @@ public final class StartupRequest {
     var unanswered = new AtomicInteger(requests.size());
     IntConsumer giveUpIfStill =
         count ->
-            Timers.once(
+            SchedulerTimers.once(
                 system.scheduler(),
                 patience,
                 () -> {
@@ -78,14 +78,14 @@ public final class StartupRequest {
         .get()
         .whenComplete(
             (reply, failure) -> {
-              if (Causes.unwrapped(failure) instanceof RaftException) {
-                Timers.once(
+              if (ExceptionCauses.unwrapped(failure) instanceof RaftException) {
+                SchedulerTimers.once(
                     system.scheduler(),
                     RETRY_INTERVAL,
                     () -> attempt(system, request, result),
                     RaftDispatchers.clients(system));
               } else {
-                Ask.completing(result).accept(reply, failure);
+                LocalAsk.completing(result).accept(reply, failure);
               }
             });
   }

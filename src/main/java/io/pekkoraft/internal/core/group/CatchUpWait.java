@@ -7,9 +7,9 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.common.util.SystemClock;
-import io.pekkoraft.internal.core.common.util.Timers;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -103,7 +103,7 @@ public final class CatchUpWait {
               + " leader.");
       return;
     }
-    Timers.once(
+    SchedulerTimers.once(
         system.scheduler(),
         InternalLimits.RETRY_BACKOFF,
         () -> poll(target),

@@ -54,8 +54,8 @@ public final class EntityTraffic implements Extension {
   }
 
   /** The traffic since the start of the actor system, by type. */
-  public SortedMap<String, Traffic> snapshot() {
-    var snapshot = new TreeMap<String, Traffic>();
+  public SortedMap<String, CommandStatistics> snapshot() {
+    var snapshot = new TreeMap<String, CommandStatistics>();
     types.forEach((type, counters) -> snapshot.put(type, counters.snapshot()));
     return snapshot;
   }
@@ -66,7 +66,7 @@ public final class EntityTraffic implements Extension {
     private final LongAdder failures = new LongAdder();
     private final LongAdder totalNanos = new LongAdder();
     private final List<LongAdder> buckets =
-        Stream.generate(LongAdder::new).limit(Traffic.BUCKETS).toList();
+        Stream.generate(LongAdder::new).limit(CommandStatistics.BUCKETS).toList();
 
     private Counters(RaftMetrics.EntityType metrics) {
       this.metrics = metrics;
@@ -80,7 +80,7 @@ public final class EntityTraffic implements Extension {
     }
 
     void record(long nanos, boolean hasFailed) {
-      buckets.get(Traffic.bucketOf(nanos)).increment();
+      buckets.get(CommandStatistics.bucketOf(nanos)).increment();
       totalNanos.add(nanos);
       if (hasFailed) {
         failures.increment();
@@ -88,8 +88,8 @@ public final class EntityTraffic implements Extension {
       metrics.completed(nanos, hasFailed);
     }
 
-    private Traffic snapshot() {
-      return new Traffic(
+    private CommandStatistics snapshot() {
+      return new CommandStatistics(
           failures.sum(), totalNanos.sum(), buckets.stream().map(LongAdder::sum).toList());
     }
   }

@@ -5,9 +5,9 @@ import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
@@ -67,7 +67,7 @@ public final class GroupDeletion {
             (done, failure) -> {
               registry.endDeletion(group);
               if (failure != null) {
-                throw failed(Causes.unwrapped(failure));
+                throw failed(ExceptionCauses.unwrapped(failure));
               }
               return done;
             },
@@ -89,9 +89,9 @@ public final class GroupDeletion {
   }
 
   private CompletionStage<Done> delete(Set<PeerId> peers) {
-    return Stages.all(peers.stream().map(this::journalOf).toList())
+    return CompletionStages.all(peers.stream().map(this::journalOf).toList())
         .thenAcceptAsync(journals -> marker.begin(toRemember(journals)), blocking)
-        .thenCompose(begun -> Stages.all(peers.stream().map(this::erase).toList()))
+        .thenCompose(begun -> CompletionStages.all(peers.stream().map(this::erase).toList()))
         .thenApplyAsync(erased -> finish(), blocking);
   }
 

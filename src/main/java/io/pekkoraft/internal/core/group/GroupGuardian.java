@@ -5,7 +5,7 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
@@ -224,7 +224,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
 
   private static String reason(Throwable failure) {
     var message = messageOf(failure);
-    var rootMessage = messageOf(Causes.root(failure));
+    var rootMessage = messageOf(ExceptionCauses.root(failure));
     return PrintableText.line(
         message.contains(rootMessage) ? message : message + ": " + rootMessage);
   }

@@ -4,9 +4,9 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Inspect;
@@ -81,7 +81,7 @@ public record GroupPeers(
 
   /** The statuses of those of the peers that answer in time. */
   CompletableFuture<List<RaftStatus>> statuses(List<PeerId> peers, Duration timeout) {
-    return Stages.all(peers.stream().map(peer -> status(peer, timeout)).toList())
+    return CompletionStages.all(peers.stream().map(peer -> status(peer, timeout)).toList())
         .thenApply(replies -> replies.stream().flatMap(Optional::stream).toList());
   }
 
@@ -211,7 +211,7 @@ public record GroupPeers(
     if (ref.isEmpty()) {
       return CompletableFuture.completedStage(Optional.empty());
     }
-    return Ask.<RaftMessage, PeerDetails>ask(
+    return LocalAsk.<RaftMessage, PeerDetails>ask(
             system, ref.get(), replyTo -> new Inspect(entryCount, replyTo), timeout)
         .thenApply(Optional::of)
         .exceptionally(noReply -> Optional.empty());

@@ -4,7 +4,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent.LeaderReady;
 import io.pekkoraft.internal.core.common.settings.InternalLimits.Backoff;
 import io.pekkoraft.internal.core.common.util.SystemClock;
-import io.pekkoraft.internal.core.raft.protocol.Leadership;
+import io.pekkoraft.internal.core.raft.protocol.LeadershipPeriod;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.LeaderActorFailed;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.LeaderActorRecovered;
@@ -31,8 +31,8 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The parent of a leader's actor. It runs that actor during each {@link Leadership} of a peer of
- * one group in this actor system, whoever has spawned the peer. It starts an actor only when the
+ * The parent of a leader's actor. It runs that actor during each {@link LeadershipPeriod} of a peer
+ * of one group in this actor system, whoever has spawned the peer. It starts an actor only when the
  * previous one has terminated, and restarts a failed one after a backoff. It reports the failures
  * to the peer, which gives up its leadership if they continue.
  */
@@ -47,10 +47,10 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   private final Spec spec;
 
   /** Those that have not ended. There can be several if several peers run in this actor system. */
-  private final List<Leadership> leaderships = new ArrayList<>();
+  private final List<LeadershipPeriod> leaderships = new ArrayList<>();
 
   /** The one with the newest term, for which the actor should run. */
-  private Optional<Leadership> current = Optional.empty();
+  private Optional<LeadershipPeriod> current = Optional.empty();
 
   /** The actor, from its start until it has terminated. */
   private Optional<ActorRef<?>> child = Optional.empty();
@@ -90,7 +90,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
     RECOVERED
   }
 
-  private record LeadershipEnded(Leadership leadership) {}
+  private record LeadershipEnded(LeadershipPeriod leadership) {}
 
   private LeaderActorSupervisor(
       ActorContext<Object> context, TimerScheduler<Object> timers, Spec spec) {
@@ -115,7 +115,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   public Receive<Object> createReceive() {
     return newReceiveBuilder()
         .onMessage(LeaderReady.class, this::onLeaderReady)
-        .onMessage(Leadership.class, this::onLeadership)
+        .onMessage(LeadershipPeriod.class, this::onLeadership)
         .onMessage(LeadershipEnded.class, this::onLeadershipEnded)
         .onMessageEquals(Message.RESTART, this::onRestart)
         .onMessageEquals(Message.RECOVERED, this::onRecovered)
@@ -140,7 +140,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
         .forEach(peer -> peer.tell(request));
   }
 
-  private Behavior<Object> onLeadership(Leadership leadership) {
+  private Behavior<Object> onLeadership(LeadershipPeriod leadership) {
     if (!leaderships.contains(leadership)) {
       leaderships.add(leadership);
       getContext().watchWith(leadership.sentinel(), new LeadershipEnded(leadership));
@@ -155,7 +155,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> followNewestLeadership() {
-    var newest = leaderships.stream().max(Comparator.comparing(Leadership::term));
+    var newest = leaderships.stream().max(Comparator.comparing(LeadershipPeriod::term));
     if (newest.equals(current)) {
       return this;
     }
@@ -212,7 +212,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
     return startIfDue();
   }
 
-  private void reportFailure(Leadership leadership, Throwable failure) {
+  private void reportFailure(LeadershipPeriod leadership, Throwable failure) {
     // Pekko wraps an exception that is thrown while an actor starts.
     var cause =
         failure instanceof ActorInitializationException && failure.getCause() != null

@@ -7,10 +7,10 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.core.common.pekko.TraceContext;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Ask.Deadline;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
+import io.pekkoraft.internal.core.common.util.LocalAsk.Deadline;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
@@ -153,7 +153,7 @@ public final class LeaderRouter {
       return;
     }
     isTickScheduled = true;
-    Timers.once(
+    SchedulerTimers.once(
         peers.system().scheduler(), InternalLimits.RETRY_BACKOFF, this::tick, clientDispatcher());
   }
 
@@ -213,7 +213,7 @@ public final class LeaderRouter {
         request,
         requestTimeout,
         clientDispatcher(),
-        TraceContext.wrap(Ask.completing(result)));
+        TraceContext.wrap(LocalAsk.completing(result)));
     return result;
   }
 

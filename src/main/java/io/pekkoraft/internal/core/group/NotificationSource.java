@@ -12,7 +12,7 @@ import io.pekkoraft.internal.core.group.client.SubscriberActor;
 import io.pekkoraft.internal.core.group.client.SubscriberActor.Message;
 import io.pekkoraft.internal.core.group.client.SubscriptionStart;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
-import io.pekkoraft.internal.core.raft.rules.apply.Published;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -76,12 +76,13 @@ public final class NotificationSource<T>
   }
 
   private final class Logic extends GraphStageLogic implements SubscriberActor.Listener {
-    private final Subscriptions subscriptions = Subscriptions.get(peers.system());
+    private final SubscriptionRegistry subscriptions = SubscriptionRegistry.get(peers.system());
     private final CommandCodec codec =
         new PekkoCommandCodec(SerializationExtension.get(peers.system()));
     private final CompletableFuture<LogIndex> opened = new CompletableFuture<>();
-    private final Queue<Published> page = new ArrayDeque<>();
-    private final AsyncCallback<List<Published>> onPage = createAsyncCallback(this::onPage);
+    private final Queue<SerializedNotification> page = new ArrayDeque<>();
+    private final AsyncCallback<List<SerializedNotification>> onPage =
+        createAsyncCallback(this::onPage);
     private final AsyncCallback<RaftException> onFailure = createAsyncCallback(this::failStage);
     private Optional<ActorRef<Message>> actor = Optional.empty();
 
@@ -122,7 +123,7 @@ public final class NotificationSource<T>
       }
     }
 
-    private void onPage(List<Published> notifications) {
+    private void onPage(List<SerializedNotification> notifications) {
       page.addAll(notifications);
       emitOrFetch();
     }
@@ -151,7 +152,7 @@ public final class NotificationSource<T>
     }
 
     @Override
-    public void received(List<Published> notifications) {
+    public void received(List<SerializedNotification> notifications) {
       onPage.invoke(notifications);
     }
 

@@ -6,8 +6,8 @@ import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.core.common.pekko.JournalTimeouts;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.NameRule;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
@@ -125,7 +125,7 @@ public final class PeerFactory {
     var environment =
         new PeerEnvironment(
             MessageListeners.get(system).observeNetwork(group, id, network),
-            Ask.in(system)::nanoTime,
+            LocalAsk.in(system)::nanoTime,
             () -> clock.wallMicros() / 1000,
             new SplittableRandom(
                 simulated.map(SimulatedRuntime::nextSeed).orElseGet(SEEDS::nextLong)),

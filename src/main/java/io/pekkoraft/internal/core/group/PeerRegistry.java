@@ -10,15 +10,15 @@ import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Ask.Deadline;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
+import io.pekkoraft.internal.core.common.util.LocalAsk.Deadline;
 import io.pekkoraft.internal.core.common.util.MessageBatcher;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.core.transport.LocalPeers;
@@ -60,7 +60,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private static final ExtensionKey<PeerRegistry> ID = new ExtensionKey<>(PeerRegistry::new);
 
   private final ActorSystem<?> system;
-  private final Ask ask;
+  private final LocalAsk ask;
 
   /** The size of the largest query or result that can be sent between nodes. */
   private final long maxValueBytes;
@@ -97,7 +97,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
 
     private boolean acceptsRequests() {
-      return !isLeaving && !Ask.hasStopped(actor);
+      return !isLeaving && !LocalAsk.hasStopped(actor);
     }
 
     private void send(ClientMessage request) {
@@ -111,7 +111,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
-    this.ask = Ask.in(system);
+    this.ask = LocalAsk.in(system);
     this.maxValueBytes =
         system.settings().config().getBytes(NodeTransport.MAX_FRAME_SIZE)
             - NodeTransport.MAX_OVERHEAD_BYTES;
@@ -144,7 +144,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return ask.nanoTime();
   }
 
-  /** See {@link Ask#deadlineAfter}. */
+  /** See {@link LocalAsk#deadlineAfter}. */
   Deadline deadlineAfter(Duration timeout) {
     return ask.deadlineAfter(timeout);
   }
@@ -249,7 +249,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
             message,
             deadlineAfter(timeout),
             RaftDispatchers.clients(system),
-            Ask.completing(reply))
+            LocalAsk.completing(reply))
         ? Optional.of(reply)
         : Optional.empty();
   }
@@ -298,7 +298,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   @Override
-  public boolean tell(String group, PeerId to, Envelope envelope) {
+  public boolean tell(String group, PeerId to, PeerEnvelope envelope) {
     var peer = peers.get(new PeerKey(group, to));
     if (peer != null) {
       peer.actor.tell(envelope);
@@ -364,7 +364,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return find(group, to)
         .map(
             peer ->
-                Ask.<RaftMessage, Object>ask(
+                LocalAsk.<RaftMessage, Object>ask(
                     system, peer, message::apply, timeout, RaftDispatchers.peers(system)));
   }
 
@@ -404,13 +404,14 @@ public final class PeerRegistry implements Extension, LocalPeers {
             .flatMap(peer -> find(group, peer).stream())
             .map(
                 peer ->
-                    Ask.<RaftMessage, Done>ask(
+                    LocalAsk.<RaftMessage, Done>ask(
                         system, peer, replyTo -> new PrepareToStop(stopping, replyTo), timeout)));
   }
 
   private static CompletionStage<Done> whenAllEnded(
       Stream<? extends CompletionStage<Done>> stages) {
-    return Stages.all(stages.map(stage -> stage.exceptionally(noReply -> Done.done())).toList())
+    return CompletionStages.all(
+            stages.map(stage -> stage.exceptionally(noReply -> Done.done())).toList())
         .thenApply(all -> Done.done());
   }
 
@@ -550,7 +551,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
 
     @Override
-    public void send(PeerId to, Envelope envelope) {
+    public void send(PeerId to, PeerEnvelope envelope) {
       if (!tell(group, to, envelope)) {
         remoteNodeOf(group, to)
             .ifPresent(address -> node().orElseThrow().send(address, group, to, envelope));
@@ -558,7 +559,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
 
     @Override
-    public void sendCoalesced(PeerId to, Envelope envelope) {
+    public void sendCoalesced(PeerId to, PeerEnvelope envelope) {
       if (!tell(group, to, envelope)) {
         remoteNodeOf(group, to)
             .ifPresent(address -> node().orElseThrow().sendCoalesced(address, group, to, envelope));

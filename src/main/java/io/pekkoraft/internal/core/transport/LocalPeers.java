@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.transport;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
 import java.util.Optional;
@@ -16,7 +16,7 @@ public interface LocalPeers {
   public LocalPeers NONE =
       new LocalPeers() {
         @Override
-        public boolean tell(String group, PeerId to, Envelope envelope) {
+        public boolean tell(String group, PeerId to, PeerEnvelope envelope) {
           return false;
         }
 
@@ -35,7 +35,7 @@ public interface LocalPeers {
    *
    * @return whether the peer runs here; if not, the message was dropped
    */
-  boolean tell(String group, PeerId to, Envelope envelope);
+  boolean tell(String group, PeerId to, PeerEnvelope envelope);
 
   /**
    * The id of the group to which this node's peer belongs; {@link GroupId#NONE} if no peer of the

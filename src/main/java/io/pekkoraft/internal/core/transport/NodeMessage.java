@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.transport;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +17,7 @@ public sealed interface NodeMessage {
    *
    * @param sender the sending peer, on the node {@code from}
    */
-  record PeerDelivery(String from, String group, PeerId sender, PeerId to, Envelope envelope)
+  record PeerDelivery(String from, String group, PeerId sender, PeerId to, PeerEnvelope envelope)
       implements NodeMessage {
     public PeerMessage message() {
       return envelope.message();

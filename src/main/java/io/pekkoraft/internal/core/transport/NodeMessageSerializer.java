@@ -3,7 +3,7 @@ package io.pekkoraft.internal.core.transport;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.serialization.ManifestSerializer;
 import io.pekkoraft.internal.core.raft.serialization.RaftSerializer;
@@ -222,7 +222,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     return new CoalescedMessages(from, deliveries);
   }
 
-  private Envelope readLengthPrefixedEnvelope(DataInputStream in) throws IOException {
+  private PeerEnvelope readLengthPrefixedEnvelope(DataInputStream in) throws IOException {
     var group = GroupId.of(in.readLong());
     var manifest = in.readUTF();
     var size = in.readInt();
@@ -231,7 +231,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       throw new EOFException(
           "A coalesced message should have " + size + " bytes, but has only " + bytes.length + ".");
     }
-    return new Envelope(group, readPeerMessage(manifest, bytes));
+    return new PeerEnvelope(group, readPeerMessage(manifest, bytes));
   }
 
   /** {@code readAllBytes} would allocate 8 KiB for each message. */
@@ -249,10 +249,10 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     return PeerId.of(in.readUTF());
   }
 
-  private Envelope readEnvelope(DataInputStream in) throws IOException {
+  private PeerEnvelope readEnvelope(DataInputStream in) throws IOException {
     var group = GroupId.of(in.readLong());
     var manifest = in.readUTF();
-    return new Envelope(group, readPeerMessage(manifest, readRest(in)));
+    return new PeerEnvelope(group, readPeerMessage(manifest, readRest(in)));
   }
 
   private PeerMessage readPeerMessage(String manifest, byte[] bytes) throws IOException {

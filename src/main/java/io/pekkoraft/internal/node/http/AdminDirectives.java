@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.node.http;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -62,7 +62,7 @@ public abstract class AdminDirectives extends AllDirectives {
       StatusCode status, Class<? extends Exception> type, CompletionStage<T> result) {
     return result.exceptionallyCompose(
         failure -> {
-          var cause = Causes.unwrapped(failure);
+          var cause = ExceptionCauses.unwrapped(failure);
           return CompletableFuture.failedStage(
               type.isInstance(cause) ? new ProblemException(status, cause.getMessage()) : cause);
         });

@@ -8,8 +8,8 @@ import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi.Closing;
 import io.pekkoraft.internal.ops.adminapi.ArchiveApi.OpenRequest;
+import io.pekkoraft.internal.recovery.archive.ArchiveDamage;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
-import io.pekkoraft.internal.recovery.archive.Damage;
 import io.pekkoraft.internal.recovery.archive.UndeleteRequest;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -76,7 +76,7 @@ final class ArchiveRoute extends AdminDirectives {
                     () ->
                         adminRead(
                             answer(
-                                Damage.class,
+                                ArchiveDamage.class,
                                 it -> archive().reportDamage(it).thenApply(done -> it)))),
                 path(
                     "base",

@@ -12,7 +12,7 @@ import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.type.LogicalType;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import java.io.IOException;
 import java.util.HashSet;
@@ -68,7 +68,7 @@ final class JsonBody {
       throw ProblemException.badRequest(
           e.getCause() instanceof JsonMappingException mismatch && !mismatch.getPath().isEmpty()
               ? describe(mismatch, object)
-              : Causes.root(e).getMessage());
+              : ExceptionCauses.root(e).getMessage());
     }
   }
 

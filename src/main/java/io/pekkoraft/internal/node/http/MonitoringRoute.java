@@ -52,10 +52,12 @@ final class MonitoringRoute extends AllDirectives {
                                     .get()
                                     .thenApply(
                                         report ->
-                                            response(check, report, Redaction.of(request)))))));
+                                            response(
+                                                check, report, StatusRedaction.of(request)))))));
   }
 
-  private static HttpResponse response(String check, HealthReport report, Redaction redaction) {
+  private static HttpResponse response(
+      String check, HealthReport report, StatusRedaction redaction) {
     record Result(String status, int peers, List<String> problems) {}
     var status = report.isHealthy() ? check : "not " + check;
     var problems =

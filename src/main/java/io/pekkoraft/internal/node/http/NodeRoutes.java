@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node.http;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.StopVerdict;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -90,7 +90,7 @@ public final class NodeRoutes extends AllDirectives {
   private HttpResponse response(ClusterStatus status, HttpRequest request) {
     record Overview(
         @JsonUnwrapped ClusterStatus status, boolean eventStore, AdminGuard.Access access) {}
-    var shown = Redaction.of(request).status(status);
+    var shown = StatusRedaction.of(request).status(status);
     return RaftJson.ok(new Overview(shown, monitor.hasEventStore(), AdminGuard.access(request)))
         .addHeader(RawHeader.create("Cache-Control", "no-store"));
   }
@@ -103,7 +103,7 @@ public final class NodeRoutes extends AllDirectives {
     var node = request.getUri().query().get("node");
     return monitor
         .freshStatus()
-        .thenApply(Redaction.of(request)::status)
+        .thenApply(StatusRedaction.of(request)::status)
         .thenApply(status -> verdict(status, node.orElse(status.self())));
   }
 
@@ -125,8 +125,8 @@ public final class NodeRoutes extends AllDirectives {
 
   private Route noEventStore() {
     var text =
-        Includes.isWithoutJournal(system.settings().config())
-            ? Includes.NO_JOURNAL
+        IncludedConfigs.isWithoutJournal(system.settings().config())
+            ? IncludedConfigs.NO_JOURNAL
             : "This node runs no event store.";
     return complete(HttpProblem.of(StatusCodes.NOT_FOUND, text).response());
   }

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node.http;
 
-import io.pekkoraft.internal.cluster.placement.Upgrade;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.cluster.placement.FormatUpgrade;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.StoreMaintenance;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
@@ -91,13 +91,13 @@ final class PlacementRoute extends AdminDirectives {
   }
 
   private StoreMaintenance maintenance() {
-    if (Includes.isWithoutJournal(system.settings().config())) {
-      throw new ProblemException(StatusCodes.CONFLICT, Includes.NO_JOURNAL);
+    if (IncludedConfigs.isWithoutJournal(system.settings().config())) {
+      throw new ProblemException(StatusCodes.CONFLICT, IncludedConfigs.NO_JOURNAL);
     }
     return node().maintenance();
   }
 
-  private Upgrade upgrade() {
+  private FormatUpgrade upgrade() {
     return node().placement().upgrade();
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node.http;
 
 import io.pekkoraft.RaftException;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.util.TreeSet;
 import java.util.stream.StreamSupport;
@@ -45,7 +45,7 @@ final class ProblemHandler extends AllDirectives {
   }
 
   private static HttpProblem problemOf(HttpRequest request, Throwable failure) {
-    var cause = Causes.unwrapped(failure);
+    var cause = ExceptionCauses.unwrapped(failure);
     if (cause instanceof ProblemException problemException) {
       return problemException.problem();
     }

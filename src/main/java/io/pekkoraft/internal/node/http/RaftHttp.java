@@ -3,7 +3,7 @@ package io.pekkoraft.internal.node.http;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.transport.tls.TlsSettings;
 import java.net.BindException;
 import java.time.Duration;
@@ -133,7 +133,7 @@ public final class RaftHttp {
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedStage(
-                    new ProbesBindException(port, Causes.root(failure).getMessage())));
+                    new ProbesBindException(port, ExceptionCauses.root(failure).getMessage())));
   }
 
   private static ServerBuilder server(ActorSystem<?> system, String host, int port) {

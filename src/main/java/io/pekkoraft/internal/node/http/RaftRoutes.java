@@ -6,7 +6,7 @@ import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.ChangeMembers;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupExplanation;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupMembers;
@@ -177,10 +177,11 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   private Route explain(RaftAdmin admin) {
-    return extractRequest(request -> answer(explain(admin, Redaction.of(request))));
+    return extractRequest(request -> answer(explain(admin, StatusRedaction.of(request))));
   }
 
-  private static CompletionStage<GroupExplanation> explain(RaftAdmin admin, Redaction redaction) {
+  private static CompletionStage<GroupExplanation> explain(
+      RaftAdmin admin, StatusRedaction redaction) {
     return admin
         .explain()
         .thenApply(
@@ -193,14 +194,15 @@ public final class RaftRoutes extends AdminDirectives {
 
   private Route status(RaftAdmin admin) {
     return extractRequest(
-        request -> parameterOptional("peer", peer -> status(admin, peer, Redaction.of(request))));
+        request ->
+            parameterOptional("peer", peer -> status(admin, peer, StatusRedaction.of(request))));
   }
 
   /**
    * The status of the given peer, or else of the leader. If no leader answers, returns the status
    * of a peer with the highest term.
    */
-  private Route status(RaftAdmin admin, Optional<String> peer, Redaction redaction) {
+  private Route status(RaftAdmin admin, Optional<String> peer, StatusRedaction redaction) {
     var statusRequest =
         peer.map(name -> admin.status(requireKnown(admin, name)))
             .orElseGet(
@@ -298,7 +300,8 @@ public final class RaftRoutes extends AdminDirectives {
                     admin
                         .takeSnapshot(peer, SNAPSHOT_TIMEOUT)
                         .thenAccept(at -> positions.put(peer, at)));
-    return Stages.all(requests.toList()).thenApply(all -> new SnapshotPositions(positions));
+    return CompletionStages.all(requests.toList())
+        .thenApply(all -> new SnapshotPositions(positions));
   }
 
   private CompletionStage<?> skipEntry(SkipRequest request) {

@@ -8,8 +8,8 @@ import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.CleanupRequest;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.PreviewRequest;
 import io.pekkoraft.internal.ops.adminapi.EntityApi.ReplaceRequest;
-import io.pekkoraft.internal.ops.repair.Cleanup;
 import io.pekkoraft.internal.ops.repair.CleanupRun;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.EventReplacement;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.store.Payload;
@@ -76,7 +76,7 @@ final class RepairRoute extends AdminDirectives {
                     () -> action.apply(request), RaftDispatchers.clients(system))));
   }
 
-  private CleanupRun runOf(Optional<String> namespace, Cleanup cleanup) {
+  private CleanupRun runOf(Optional<String> namespace, CleanupScope cleanup) {
     return new CleanupRun(
         system,
         cleanup,

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.node.http;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -85,7 +85,7 @@ final class RequestBodyLimit extends AllDirectives {
 
   private RequestEntity strictEntity(RequestEntity entity, BodyBuffer buffer, Throwable failure) {
     if (failure != null) {
-      throw toProblemIfKnown(Causes.unwrapped(failure));
+      throw toProblemIfKnown(ExceptionCauses.unwrapped(failure));
     }
     if (buffer.size > maxBytes) {
       throw tooLarge();

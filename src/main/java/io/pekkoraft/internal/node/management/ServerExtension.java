@@ -3,7 +3,7 @@ package io.pekkoraft.internal.node.management;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.pekko.RefusedStart;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import io.pekkoraft.internal.node.http.RaftHttp;
 import java.util.concurrent.CompletionException;
@@ -59,7 +59,7 @@ public final class ServerExtension extends AbstractExtensionId<Extension> {
               + ":"
               + port
               + " ("
-              + Causes.root(e).getMessage()
+              + ExceptionCauses.root(e).getMessage()
               + "). Change pekko-raft.http.host or "
               + PORT
               + ", or stop the program that uses the port.",

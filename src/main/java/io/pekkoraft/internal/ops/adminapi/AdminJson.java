@@ -10,7 +10,7 @@ import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeInfo;
 import io.pekkoraft.internal.core.common.values.RecordJson;
-import io.pekkoraft.internal.ops.repair.Cleanup;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.projection.admin.SkippedEvent;
@@ -108,7 +108,7 @@ public final class AdminJson {
       addWords(ProjectionStatus.State.class);
       addWords(ProjectionStatus.Gap.class);
       addWords(SkippedEvent.Reason.class);
-      addWords(Cleanup.Data.class);
+      addWords(CleanupScope.Data.class);
       addWords(RepairOption.class);
       addWords(RepairReport.Status.class);
     }

@@ -4,7 +4,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.internal.ops.repair.Cleanup;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import java.time.Instant;
 import java.util.List;
@@ -99,14 +99,14 @@ public interface EntityApi {
    * @param after the {@code next} of the previous page
    */
   @JsonInclude(NON_ABSENT)
-  record PreviewRequest(Optional<String> namespace, Cleanup cleanup, Optional<String> after) {}
+  record PreviewRequest(Optional<String> namespace, CleanupScope cleanup, Optional<String> after) {}
 
   /**
    * @param versions from the preview, by persistence id
    */
   @JsonInclude(NON_ABSENT)
   record CleanupRequest(
-      Optional<String> namespace, Cleanup cleanup, Map<String, String> versions) {}
+      Optional<String> namespace, CleanupScope cleanup, Map<String, String> versions) {}
 
   /**
    * @param sha256 of the bytes of the old payload, in hexadecimal digits

@@ -4,9 +4,9 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Namespace;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
@@ -33,7 +33,7 @@ import org.apache.pekko.Done;
 
 /**
  * Serves an operator's request to erase now, as from {@code pekko-raft ctl erase}. It passes the
- * request to the {@link Erasure} of each node that has a data directory, and collects their
+ * request to the {@link NodeErasure} of each node that has a data directory, and collects their
  * progress. A node that is down or lost is reported as not erased, because its disk may still have
  * the data. Any node can be asked for the progress.
  *
@@ -50,7 +50,7 @@ public final class ClusterErasure {
           "It is lost. Wipe its disk; it is named here until other nodes have its replicas.");
 
   private final Placement placement;
-  private final Optional<Erasure> own;
+  private final Optional<NodeErasure> own;
   private final Optional<ArchiveNode> archive;
   private final SystemClock clock;
 
@@ -76,7 +76,7 @@ public final class ClusterErasure {
    */
   public ClusterErasure(
       Placement placement,
-      Optional<Erasure> own,
+      Optional<NodeErasure> own,
       Optional<ArchiveNode> archive,
       SystemClock clock) {
     this.placement = placement;
@@ -123,7 +123,7 @@ public final class ClusterErasure {
         .whenCompleteAsync(
             (report, failure) -> {
               if (failure != null) {
-                result.completeExceptionally(Causes.unwrapped(failure));
+                result.completeExceptionally(ExceptionCauses.unwrapped(failure));
               } else if (report.remaining().isEmpty()) {
                 result.complete(Done.done());
               } else if (report.erasing().isEmpty()) {
@@ -186,11 +186,11 @@ public final class ClusterErasure {
   private static ErasureReport waitingForArchive(ErasureReport report, Throwable failure) {
     var detail =
         "The erasure must be noted in the archive, so that a standby erases too. "
-            + (Causes.unwrapped(failure) instanceof TimeoutException
+            + (ExceptionCauses.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
-                : Causes.reasonOf(failure));
+                : ExceptionCauses.reasonOf(failure));
     var isRefused = // Waiting would not change that.
-        Causes.unwrapped(failure) instanceof BackupException known
+        ExceptionCauses.unwrapped(failure) instanceof BackupException known
             && known.reason() == BackupException.Reason.REFUSED;
     var state = isRefused ? State.ABSENT : State.ERASING;
     var lines = new ArrayList<>(report.nodes());
@@ -218,7 +218,7 @@ public final class ClusterErasure {
                               ask(dataDir, call)
                                   .thenApply(it -> new NodeProgress(dataDir.node(), it)))
                       .toList();
-              return Stages.all(replies).thenApply(ErasureReport::new);
+              return CompletionStages.all(replies).thenApply(ErasureReport::new);
             });
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.ops.erasure;
 
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.Progress;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.State;
 import java.time.Duration;
@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * repeated. If the pass has not ended by the next Monday, the node is {@link #overdue}, which
  * raises an alert.
  */
-final class ErasureJob implements Job {
-  private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
+final class ErasureJob implements BackgroundJob {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
   private static final Duration MIN_PAUSE = Duration.ofMillis(100);
   private static final Duration MAX_PAUSE = Duration.ofSeconds(5);
   private static final int MAX_REQUESTS = 1000;
@@ -122,7 +122,7 @@ final class ErasureJob implements Job {
       return running.map(this::advance).orElseGet(this::beginIfDue);
     } catch (RuntimeException e) {
       LOG.debug("A step of an erasure has failed, and will be repeated.", e);
-      return waitBecause(Causes.reasonOf(e), schedule.checkInterval());
+      return waitBecause(ExceptionCauses.reasonOf(e), schedule.checkInterval());
     }
   }
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.ops.erasure;
 
-import io.pekkoraft.internal.core.common.util.Job.Next;
+import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.internal.ops.erasure.ErasureSchedule.Patience;
 import io.pekkoraft.internal.store.replica.Checkpoint;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * of the others, and begins a further <em>round</em>. The node's erasure stays pending meanwhile.
  */
 final class ErasurePass {
-  private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
 
   /** In their order. The text is for the operator. */
   private enum State {
@@ -89,7 +89,7 @@ final class ErasurePass {
     for (var peer : LocalPeer.allOf(node)) {
       var replica = peer.replica();
       try {
-        names.add(replica.name() + " " + replica.generation());
+        names.add(replica.name() + " " + replica.databaseNumber());
         replica.unfinishedCopy().map(Checkpoint::id).ifPresent(id -> names.add("copy " + id));
       } catch (StoreException cannotOpen) {
         names.add(replica.name() + " unknown");

@@ -5,8 +5,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
@@ -103,7 +103,7 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
                             status
                                 .map(it -> index.isAfter(it.commitIndex()))
                                 .orElse(countsAbsent)));
-    return Stages.all(needs.toList()).thenApply(all -> all.contains(true));
+    return CompletionStages.all(needs.toList()).thenApply(all -> all.contains(true));
   }
 
   void discardLog(LogIndex through) {

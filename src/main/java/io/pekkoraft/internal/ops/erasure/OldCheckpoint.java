@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * requested an erasure should not wait for that lease, so such an erasure shortens it.
  */
 record OldCheckpoint(ErasingNode node, Replica replica, long id) {
-  private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
 
   /** The checkpoints that a replica has now. */
   static List<OldCheckpoint> allOf(ErasingNode node, Replica replica) {

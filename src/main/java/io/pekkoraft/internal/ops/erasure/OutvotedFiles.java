@@ -3,7 +3,7 @@ package io.pekkoraft.internal.ops.erasure;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
 import io.pekkoraft.internal.ops.adminapi.ErasureApi.Released;
@@ -78,7 +78,7 @@ public final class OutvotedFiles {
                   "Node "
                       + name
                       + " has not confirmed the release. Repeat the command. Cause: "
-                      + Causes.reasonOf(failure));
+                      + ExceptionCauses.reasonOf(failure));
             });
   }
 

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.ops.erasure;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ListUnswept;
 import io.pekkoraft.internal.projection.state.ProjectionState;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>A forced erasure cuts the first condition short, and leaves out the second. Not thread-safe.
  */
 final class ProjectionWait {
-  private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final Optional<String> entity;
@@ -108,7 +108,9 @@ final class ProjectionWait {
             found -> found.isPresent() || isForced ? completedStage(found) : ofViews(client))
         .thenCompose(found -> found.isPresent() ? completedStage(found) : ofOldRows(client))
         .exceptionally(
-            e -> Optional.of("It waits for a group of the event store: " + Causes.reasonOf(e)));
+            e ->
+                Optional.of(
+                    "It waits for a group of the event store: " + ExceptionCauses.reasonOf(e)));
   }
 
   private CompletionStage<Optional<String>> ofEntity(EventClient client, long to) {

@@ -3,13 +3,13 @@ package io.pekkoraft.internal.ops.erasure;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.projection.state.Omissions;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.SourceStarts;
-import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.state.UnprocessedEvents;
+import io.pekkoraft.internal.projection.view.GapDetector;
 import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Position;
@@ -42,7 +42,7 @@ final class RemainingRows {
   private final Duration timeout;
 
   /** The skips whose events still existed at an earlier check. Later deletions don't count. */
-  private final Set<Skip> ofStoredEvents = ConcurrentHashMap.newKeySet();
+  private final Set<SkipRecord> ofStoredEvents = ConcurrentHashMap.newKeySet();
 
   /**
    * @param entity the qualified id whose rows count; empty for those of all deleted events
@@ -54,45 +54,44 @@ final class RemainingRows {
 
   /** Returns the reason and its remedies as sentences; empty if no view can have such rows. */
   CompletionStage<Optional<String>> find(EventClient client, List<ProjectionState> projections) {
-    var generations =
+    var builds =
         projections.stream()
             .flatMap(it -> it.live().stream())
             .filter(it -> it.view().isPresent() && mayRead(it))
             .toList();
     return firstOf(
-        generations,
-        generation ->
-            reasonOf(new StoredProjection(generation.name(), client, timeout), generation)
-                .thenApply(reason -> reason.map(it -> describe(generation, it))));
+        builds,
+        build ->
+            reasonOf(new StoredProjection(build.name(), client, timeout), build)
+                .thenApply(reason -> reason.map(it -> describe(build, it))));
   }
 
-  private boolean mayRead(ProjectionState generation) {
+  private boolean mayRead(ProjectionState build) {
     return Stream.concat(
-            Positions.of(generation).stream(), Positions.ofGivenUp(generation).stream())
+            SourcePositions.of(build).stream(), SourcePositions.ofGivenUp(build).stream())
         .anyMatch(this::mayRead);
   }
 
   private boolean mayRead(Position position) {
-    return entity.map(id -> Positions.mayHaveEntity(position.feed(), id)).orElse(true);
+    return entity.map(id -> SourcePositions.mayHaveEntity(position.feed(), id)).orElse(true);
   }
 
-  private CompletionStage<Optional<String>> reasonOf(
-      StoredProjection view, ProjectionState generation) {
-    var known = Omissions.ofAnyEntity(generation).or(() -> partialTableOf(generation));
+  private CompletionStage<Optional<String>> reasonOf(StoredProjection view, ProjectionState build) {
+    var known = UnprocessedEvents.ofAnyEntity(build).or(() -> partialTableOf(build));
     if (known.isPresent()) {
       return completedStage(known);
     }
-    var gaps = new Gaps(view, generation.header().generation());
-    var retired = Positions.ofGivenUp(generation).stream().filter(this::mayRead).toList();
+    var gaps = new GapDetector(view, build.header().buildNumber());
+    var retired = SourcePositions.ofGivenUp(build).stream().filter(this::mayRead).toList();
     List<Supplier<CompletionStage<Optional<String>>>> checks =
         List.of(
             // A view that is paused has not stored its gap yet.
-            () -> reasonIf(gaps.lacksSweptEvents(generation), "has missed deleted events"),
+            () -> reasonIf(gaps.lacksSweptEvents(build), "has missed deleted events"),
             () ->
                 reasonIf(
-                    gaps.anySwept(SourceStarts.neededAfter(generation, retired)),
+                    gaps.anySwept(SourceStarts.neededAfter(build, retired)),
                     "has a retired instance that has not processed the deleted events"),
-            () -> skipOfDeletedEvent(view, generation));
+            () -> skipOfDeletedEvent(view, build));
     return firstOf(checks, Supplier::get);
   }
 
@@ -102,8 +101,8 @@ final class RemainingRows {
   }
 
   /** A release that does not declare a table can't delete rows from it. */
-  private static Optional<String> partialTableOf(ProjectionState generation) {
-    return generation.view().orElseThrow().tables().stream()
+  private static Optional<String> partialTableOf(ProjectionState build) {
+    return build.view().orElseThrow().tables().stream()
         .filter(table -> table.lacksEvents() && table.rows() > 0)
         .findFirst()
         .map(
@@ -113,12 +112,12 @@ final class RemainingRows {
   }
 
   private CompletionStage<Optional<String>> skipOfDeletedEvent(
-      StoredProjection view, ProjectionState generation) {
-    if (generation.skips().count() == 0) {
+      StoredProjection view, ProjectionState build) {
+    if (build.skips().count() == 0) {
       return completedStage(Optional.empty());
     }
-    var sources = Positions.sourcesOf(generation);
-    return view.read(new ReadSkips(view.name(), generation.header().generation()))
+    var sources = SourcePositions.sourcesOf(build);
+    return view.read(new ReadSkips(view.name(), build.header().buildNumber()))
         .thenCompose(
             skips ->
                 firstOf(
@@ -129,12 +128,13 @@ final class RemainingRows {
                                 isDeleted -> Optional.of(describe(skip)).filter(it -> isDeleted))));
   }
 
-  private boolean mayCount(Skip skip) {
+  private boolean mayCount(SkipRecord skip) {
     return entity.map(skip::mayBeOf).orElse(true) && !ofStoredEvents.contains(skip);
   }
 
   /** A deleted state has a tombstone. A state that is not found was only written again. */
-  private CompletionStage<Boolean> isDeleted(Skip skip, List<Feed> sources, EventClient client) {
+  private CompletionStage<Boolean> isDeleted(
+      SkipRecord skip, List<Feed> sources, EventClient client) {
     if (skip.number().filter(offset -> offset > 0).isEmpty()) {
       return completedStage(true); // The application has its own type of offsets.
     }
@@ -152,20 +152,20 @@ final class RemainingRows {
             });
   }
 
-  private static String describe(Skip skip) {
+  private static String describe(SkipRecord skip) {
     return PrintableText.line(
         skip.event()
             .map(it -> "has skipped event " + it.number() + " of " + it.persistenceId())
             .orElse("has skipped the deleted event at offset " + skip.offset()));
   }
 
-  private static String describe(ProjectionState generation, String reason) {
-    var name = generation.name();
-    return (generation.header().isOfRebuild() ? "The rebuild of view " : "View ")
+  private static String describe(ProjectionState build, String reason) {
+    var name = build.name();
+    return (build.header().isOfRebuild() ? "The rebuild of view " : "View ")
         + name
         + " may still have rows of deleted data, because it "
         + reason
-        + (generation.rebuilding().isPresent()
+        + (build.rebuilding().isPresent()
             ? ". The erasure waits for the end of its rebuild."
             : ". Finish any rollout, correct the handler if it has failed, and run `pekko-raft ctl"
                 + " rebuild "

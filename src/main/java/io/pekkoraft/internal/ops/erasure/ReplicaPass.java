@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.ops.erasure;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.raft.wal.StoredEvents;
 import io.pekkoraft.internal.ops.erasure.ErasureSchedule.Patience;
 import io.pekkoraft.internal.store.EventRequest.Describe;
@@ -147,8 +147,8 @@ final class ReplicaPass {
       failure = failure.filter(it -> node.now().isBefore(pausedUntil));
       return state != before;
     } catch (RuntimeException e) {
-      failure = Optional.of(Causes.reasonOf(e));
-      if (erasure.isPresent() && Causes.unwrapped(e) instanceof StoreException) {
+      failure = Optional.of(ExceptionCauses.reasonOf(e));
+      if (erasure.isPresent() && ExceptionCauses.unwrapped(e) instanceof StoreException) {
         beginAgain();
       }
       return false;

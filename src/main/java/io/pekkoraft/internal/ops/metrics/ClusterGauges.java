@@ -6,13 +6,13 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Instance;
 import io.pekkoraft.admin.backup.ArchiveStatus;
-import io.pekkoraft.internal.cluster.downing.Downing;
+import io.pekkoraft.internal.cluster.downing.DowningExtension;
 import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.GroupState;
-import io.pekkoraft.internal.ops.erasure.Erasure;
-import io.pekkoraft.internal.ops.metrics.Gauges.Row;
+import io.pekkoraft.internal.ops.erasure.NodeErasure;
+import io.pekkoraft.internal.ops.metrics.PolledGauges.Row;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -29,10 +29,10 @@ import java.util.function.Function;
 final class ClusterGauges {
   private static final String ANY_QUERY = "(any)";
 
-  private final Gauges gauges;
+  private final PolledGauges gauges;
 
   ClusterGauges(MeterRegistry registry) {
-    this.gauges = new Gauges(registry);
+    this.gauges = new PolledGauges(registry);
   }
 
   void update(ClusterStatus status) {
@@ -131,11 +131,11 @@ final class ClusterGauges {
     set(RaftMeter.CLOCK_UNCERTAIN, clock.map(it -> it.isTrusted() ? 0 : 1));
   }
 
-  void update(Erasure erasure) {
+  void update(NodeErasure erasure) {
     gauges.set(RaftMeter.ERASURE_OVERDUE, erasure.overdue().toMillis() / 1e3);
   }
 
-  void update(Downing downing) {
+  void update(DowningExtension downing) {
     set(RaftMeter.CLUSTER_EVICTIONS, downing.evictionCount().map(Long::doubleValue));
     set(RaftMeter.MEMBER_LEASE, downing.remainingLease().map(time -> time.toMillis() / 1e3));
   }

@@ -9,14 +9,14 @@ import io.pekkoraft.admin.RaftEvent.SnapshotInstalled;
 import io.pekkoraft.admin.RaftEvent.SnapshotTaken;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.Role;
-import io.pekkoraft.internal.cluster.downing.Downing;
+import io.pekkoraft.internal.cluster.downing.DowningExtension;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
-import io.pekkoraft.internal.core.group.Explanations;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.PeerRegistry;
-import io.pekkoraft.internal.ops.erasure.Erasure;
-import io.pekkoraft.internal.ops.metrics.Gauges.Row;
+import io.pekkoraft.internal.ops.erasure.NodeErasure;
+import io.pekkoraft.internal.ops.metrics.PolledGauges.Row;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
 import java.time.Duration;
@@ -49,7 +49,7 @@ final class MetricsCollector {
   private final TimerScheduler<Message> timers;
   private final MeterRegistration meterRegistration;
   private final Duration interval;
-  private final Gauges gauges;
+  private final PolledGauges gauges;
   private final PeerStatusGauges peerGauges;
   private final ClusterGauges clusterGauges;
   private final LeaderChanges leaderChanges = new LeaderChanges();
@@ -78,7 +78,7 @@ final class MetricsCollector {
     this.timers = timers;
     this.meterRegistration = meterRegistration;
     this.interval = interval;
-    this.gauges = new Gauges(meterRegistration.registry());
+    this.gauges = new PolledGauges(meterRegistration.registry());
     this.peerGauges = new PeerStatusGauges(gauges, meterRegistration::admit);
     this.clusterGauges = new ClusterGauges(meterRegistration.registry());
     this.certificateExpiry = new CertificateExpiry(system);
@@ -149,14 +149,14 @@ final class MetricsCollector {
     // Asking would create the registry, which fails while the actor system terminates.
     CompletionStage<List<Explanation>> answers =
         PeerRegistry.isUsed(system)
-            ? Explanations.ofLocalPeers(system, interval)
+            ? ExplanationCollector.ofLocalPeers(system, interval)
             : CompletableFuture.completedStage(List.of());
     return answers.thenApply(
         peers ->
             () -> {
               peerGauges.update(peers);
-              clusterGauges.update(Downing.get(system));
-              clusterGauges.update(Erasure.get(system));
+              clusterGauges.update(DowningExtension.get(system));
+              clusterGauges.update(NodeErasure.get(system));
               gauges.set(RaftMeter.LEADER_CHANGES_MAX, leaderChanges.max(System.nanoTime()));
             });
   }
@@ -181,7 +181,7 @@ final class MetricsCollector {
         Optional.of(system)
             .filter(PeerRegistry::isUsed)
             .flatMap(it -> ClusterMonitor.get(it).projections());
-    return Stages.mapIfPresent(monitor, ProjectionMonitor::overview)
+    return CompletionStages.mapIfPresent(monitor, ProjectionMonitor::overview)
         .thenApply(all -> () -> all.ifPresent(it -> clusterGauges.update(it.projections())));
   }
 
@@ -218,12 +218,12 @@ final class MetricsCollector {
                 status -> status.lastIndex().value() - status.firstIndex().value() + 1));
 
     private final Predicate<String> isAdmitted;
-    private final Gauges gauges;
+    private final PolledGauges gauges;
 
     /**
      * @param isAdmitted tests whether a group has gauges of its own
      */
-    PeerStatusGauges(Gauges gauges, Predicate<String> isAdmitted) {
+    PeerStatusGauges(PolledGauges gauges, Predicate<String> isAdmitted) {
       this.isAdmitted = isAdmitted;
       this.gauges = gauges;
     }

@@ -6,15 +6,15 @@ import static java.util.concurrent.CompletableFuture.failedStage;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Namespace;
-import io.pekkoraft.internal.core.common.util.Stages;
-import io.pekkoraft.internal.ops.repair.Cleanup.Data;
+import io.pekkoraft.internal.ops.repair.CleanupScope.Data;
 import io.pekkoraft.internal.ops.repair.RepairReport.Change;
 import io.pekkoraft.internal.ops.repair.RepairReport.Status;
+import io.pekkoraft.internal.store.EntityInventory;
 import io.pekkoraft.internal.store.EventRequest.Prune;
 import io.pekkoraft.internal.store.IdSummary;
-import io.pekkoraft.internal.store.Inventory;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.SnapshotCriteria;
@@ -35,8 +35,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Previews and applies a {@link Cleanup}, page by page. It keeps nothing between two calls, so any
- * node can serve the next page. The methods block.
+ * Previews and applies a {@link CleanupScope}, page by page. It keeps nothing between two calls, so
+ * any node can serve the next page. The methods block.
  *
  * <p>The application keeps running while an operator reads a preview. So the preview gives each
  * entity a <em>version</em>, and applying checks everything again. Example: the preview plans to
@@ -50,9 +50,9 @@ public final class CleanupRun {
   /** Even with escapes, the ids and versions of a page fit into an HTTP request. */
   private static final int PAGE_CHARS = 5000;
 
-  private final Cleanup cleanup;
+  private final CleanupScope cleanup;
   private final EntityChanges store;
-  private final BiConsumer<List<Inventory>, Duration> requireUnused;
+  private final BiConsumer<List<EntityInventory>, Duration> requireUnused;
   private final ActorSystem<?> system;
   private final ClusterClock clock;
 
@@ -67,9 +67,9 @@ public final class CleanupRun {
    */
   public CleanupRun(
       ActorSystem<?> system,
-      Cleanup cleanup,
+      CleanupScope cleanup,
       EntityChanges store,
-      BiConsumer<List<Inventory>, Duration> requireUnused) {
+      BiConsumer<List<EntityInventory>, Duration> requireUnused) {
     this.cleanup = cleanup;
     this.store = store;
     this.requireUnused = requireUnused;
@@ -122,7 +122,7 @@ public final class CleanupRun {
   }
 
   private RepairReport previewOf(List<String> ids) {
-    var consequences = new Consequences(system, store);
+    var consequences = new RepairImpact(system, store);
     var changes = inspect(ids).stream().flatMap(it -> plan(it, consequences).stream()).toList();
     return consequences.report(changes);
   }
@@ -132,7 +132,7 @@ public final class CleanupRun {
    * @throws OutcomeUnknown if some or all of the changes may have been made
    */
   public RepairReport apply(Map<String, String> versions) {
-    var consequences = new Consequences(system, store);
+    var consequences = new RepairImpact(system, store);
     var results = new ArrayList<CompletionStage<Change>>();
     for (var entity : inspect(versions.keySet())) {
       var id = Namespace.local(entity.id());
@@ -144,7 +144,7 @@ public final class CleanupRun {
       }
     }
     try {
-      return consequences.report(store.await(Stages.all(results)));
+      return consequences.report(store.await(CompletionStages.all(results)));
     } catch (RaftException failure) {
       // A rejection says that the call had no effect, so ctl would send the page to another node.
       // That node would report the entities that this call has changed as skipped.
@@ -158,7 +158,7 @@ public final class CleanupRun {
     }
   }
 
-  private CompletionStage<Change> apply(Inventory entity, Change change) {
+  private CompletionStage<Change> apply(EntityInventory entity, Change change) {
     if (change.status() == Status.REFUSED) {
       return completedStage(change);
     }
@@ -169,11 +169,11 @@ public final class CleanupRun {
           case SNAPSHOTS -> deleteSnapshots(entity, change);
         };
     return result.thenApply(
-        isDone -> Consequences.ended(change, isDone ? Status.DONE : Status.SKIPPED));
+        isDone -> RepairImpact.ended(change, isDone ? Status.DONE : Status.SKIPPED));
   }
 
   /** The request names the snapshot that recoveries will need, which must still be there. */
-  private Prune ofEvents(Inventory entity) {
+  private Prune ofEvents(EntityInventory entity) {
     return new Prune(
         entity.id(),
         Optional.empty(),
@@ -186,7 +186,7 @@ public final class CleanupRun {
    * The writer deletes many snapshots in several batches, and a later batch can have a conflict. So
    * a conflict proves that nothing was deleted only if the snapshots are still there.
    */
-  private CompletionStage<Boolean> deleteSnapshots(Inventory entity, Change change) {
+  private CompletionStage<Boolean> deleteSnapshots(EntityInventory entity, Change change) {
     var planned = entity.snapshotsIn(cleanup.from(), lastSnapshot());
     return store
         .tryToWrite(change.description(), ofSnapshots(entity))
@@ -214,7 +214,7 @@ public final class CleanupRun {
             });
   }
 
-  private Prune ofSnapshots(Inventory entity) {
+  private Prune ofSnapshots(EntityInventory entity) {
     long to = entity.newestSnapshot(lastSnapshot()).orElseThrow();
     var kept =
         entity
@@ -229,7 +229,7 @@ public final class CleanupRun {
         entity.repairedAt());
   }
 
-  private CompletionStage<Boolean> deleteEntity(Inventory entity, String id) {
+  private CompletionStage<Boolean> deleteEntity(EntityInventory entity, String id) {
     return store
         .tryToDelete(
             entity,
@@ -248,7 +248,7 @@ public final class CleanupRun {
 
   /** The conflict of a reset would otherwise read as if the entity had been left alone. */
   private static Throwable explainReset(String id, Throwable failure) {
-    return Causes.unwrapped(failure) instanceof SequenceConflict conflict
+    return ExceptionCauses.unwrapped(failure) instanceof SequenceConflict conflict
         ? new IllegalStateException(
             id + " was deleted, but its numbers are not reset, because it was then written again.",
             conflict)
@@ -261,12 +261,12 @@ public final class CleanupRun {
         || has(RepairOption.RESET_NUMBERS) && id.highestSequenceNr() + id.revision() > 0;
   }
 
-  private List<Inventory> inspect(Collection<String> ids) {
+  private List<EntityInventory> inspect(Collection<String> ids) {
     var selected =
         ids.stream()
             .filter(
                 id -> cleanup.byPrefix() ? id.startsWith(cleanup.id()) : id.equals(cleanup.id()));
-    var entities = store.await(Stages.all(selected.map(store::inspect).toList()));
+    var entities = store.await(CompletionStages.all(selected.map(store::inspect).toList()));
     if (deletesManyEntities() && !has(RepairOption.IN_USE)) {
       requireUnused.accept(entities, store.timeout());
     }
@@ -278,14 +278,14 @@ public final class CleanupRun {
   }
 
   /** After a jump of the clock, the earlier of cluster time and baseline time counts. */
-  public static boolean isYoungerThan(Duration age, Inventory entity, ClusterClock clock) {
+  public static boolean isYoungerThan(Duration age, EntityInventory entity, ClusterClock clock) {
     var now = clock.now();
     var millis = Math.min(now.micros(), now.baselineMicros()) / 1000 - entity.writtenAt();
     return entity.hasData() && Duration.ofMillis(millis).compareTo(age) < 0;
   }
 
   /** Empty if the id is not selected, or has nothing to delete. */
-  private Optional<Change> plan(Inventory entity, Consequences consequences) {
+  private Optional<Change> plan(EntityInventory entity, RepairImpact consequences) {
     if (!isStored(entity.summary())
         || has(RepairOption.ONLY_EMPTY) && entity.hasData()
         || cleanup.minAge().filter(age -> isYoungerThan(age, entity, clock)).isPresent()) {
@@ -296,14 +296,14 @@ public final class CleanupRun {
       return Optional.empty();
     }
     return Optional.of(
-        Consequences.change(
+        RepairImpact.change(
             entity,
             "delete " + String.join(", ", parts),
             risks(entity, consequences),
             cleanup.options()));
   }
 
-  private List<String> parts(Inventory entity) {
+  private List<String> parts(EntityInventory entity) {
     var parts = new ArrayList<String>();
     if (entity.firstEvent() <= lastEvent(entity)) {
       parts.add(describe(entity.firstEvent(), lastEvent(entity)));
@@ -341,7 +341,7 @@ public final class CleanupRun {
   }
 
   /** A risk refuses the change unless it is forced. A note only informs the operator. */
-  private List<String> risks(Inventory entity, Consequences consequences) {
+  private List<String> risks(EntityInventory entity, RepairImpact consequences) {
     var risks = new ArrayList<String>();
     switch (cleanup.data()) {
       case ENTITIES -> {
@@ -373,7 +373,7 @@ public final class CleanupRun {
     return risks;
   }
 
-  private long lastEvent(Inventory entity) {
+  private long lastEvent(EntityInventory entity) {
     return switch (cleanup.data()) {
       case ENTITIES -> entity.highest();
       case EVENTS ->

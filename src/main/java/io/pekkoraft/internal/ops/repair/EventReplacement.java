@@ -58,7 +58,7 @@ public record EventReplacement(
     }
 
     var payload = edited.orElseThrow();
-    var consequences = new Consequences(system, store);
+    var consequences = new RepairImpact(system, store);
     if (isPreview) {
       var codec = new PayloadCodec(system);
       consequences.note("Old: " + show(stored.get(0).payload(), codec));
@@ -96,7 +96,7 @@ public record EventReplacement(
               + ", and so of each recovery.");
     }
 
-    var change = Consequences.change(entity, action, risks, options);
+    var change = RepairImpact.change(entity, action, risks, options);
     if (!isPreview && change.status() == Status.PLANNED) {
       store.await(
           store.write(
@@ -110,7 +110,7 @@ public record EventReplacement(
                   entity.firstEvent(),
                   entity.newestSnapshot(sequenceNr - 1),
                   entity.repairedAt())));
-      change = Consequences.ended(change, Status.DONE);
+      change = RepairImpact.ended(change, Status.DONE);
     }
     return consequences.report(List.of(change));
   }

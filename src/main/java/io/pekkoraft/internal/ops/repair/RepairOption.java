@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.ops.repair;
 
 /**
- * Changes what a {@link Cleanup} or the replacement of an event does. An option that does not
+ * Changes what a {@link CleanupScope} or the replacement of an event does. An option that does not
  * concern an operation has no effect.
  */
 public enum RepairOption {

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.ops.repair;
 import java.util.List;
 
 /**
- * What a {@link Cleanup} or the replacement of an event would change, or has changed.
+ * What a {@link CleanupScope} or the replacement of an event would change, or has changed.
  *
  * @param changes one for each persistence id that has anything to change
  * @param notes sentences that say what actors, snapshots and projections still hold afterwards

@@ -7,14 +7,14 @@ import io.pekkoraft.internal.cluster.placement.MachineGroups;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.core.common.settings.Includes;
-import io.pekkoraft.internal.core.common.util.Cached;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
+import io.pekkoraft.internal.core.common.util.CachedRequest;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.EntityTraffic;
-import io.pekkoraft.internal.core.group.Explanations;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
@@ -42,8 +42,8 @@ public final class ClusterMonitor implements Extension {
   private static final Duration MAX_DISK_AGE = Duration.ofSeconds(5);
 
   private final ActorSystem<?> system;
-  private final Cached<ClusterStatus> status;
-  private final Cached<Optional<Disk>> disk;
+  private final CachedRequest<ClusterStatus> status;
+  private final CachedRequest<Optional<Disk>> disk;
   private final TrafficWindow traffic = new TrafficWindow();
   private volatile Optional<Placed> placed = Optional.empty();
 
@@ -71,9 +71,10 @@ public final class ClusterMonitor implements Extension {
   private ClusterMonitor(ActorSystem<?> system) {
     this.system = system;
     this.status =
-        new Cached<>(SystemClock.of(system), MAX_STATUS_AGE, () -> collect(projectionProblems()));
+        new CachedRequest<>(
+            SystemClock.of(system), MAX_STATUS_AGE, () -> collect(projectionProblems()));
     this.disk =
-        new Cached<>(
+        new CachedRequest<>(
             SystemClock.of(system),
             MAX_DISK_AGE,
             () ->
@@ -109,7 +110,7 @@ public final class ClusterMonitor implements Extension {
   }
 
   private List<String> groupNames(PlacedGroups groups) {
-    return groups.and(Explanations.localGroups(system));
+    return groups.and(ExplanationCollector.localGroups(system));
   }
 
   /**
@@ -185,7 +186,7 @@ public final class ClusterMonitor implements Extension {
         traffic.recent(SystemClock.of(system).nanoTime(), EntityTraffic.get(system).snapshot());
     var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
     var gate = PeerRegistry.get(system).gate();
-    if (Includes.isWithoutJournal(system.settings().config())) {
+    if (IncludedConfigs.isWithoutJournal(system.settings().config())) {
       return disk.get()
           .thenApply(
               own ->

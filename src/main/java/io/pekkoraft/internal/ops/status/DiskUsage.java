@@ -2,7 +2,7 @@ package io.pekkoraft.internal.ops.status;
 
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DirectorySize;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Disk;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.ScrubStatus;
@@ -24,7 +24,7 @@ final class DiskUsage {
     var size = DirectorySize.of(directory);
     var free = directory.getUsableSpace();
     var total = directory.getTotalSpace();
-    if (Includes.isWithoutJournal(system.settings().config())) {
+    if (IncludedConfigs.isWithoutJournal(system.settings().config())) {
       return Optional.of(new Disk(size, 0, free, total, false, List.of(), List.of()));
     }
     return Optional.of(

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.ops.status;
 
 import io.pekkoraft.internal.ops.adminapi.ReaderLag;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.plugin.Plugins;
+import io.pekkoraft.internal.store.plugin.PluginServices;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -21,7 +21,7 @@ record QueryUsage(String query, int readers, long lagMillis) {
   /** The feeds with the most lag. */
   static List<QueryUsage> of(ActorSystem<?> system) {
     var byName = new TreeMap<String, QueryUsage>();
-    for (var reader : Plugins.runningReaders(system)) {
+    for (var reader : PluginServices.runningReaders(system)) {
       for (var feed : reader.query().feeds()) {
         var name = nameOf(feed);
         byName.merge(name, new QueryUsage(name, 1, reader.lag().toMillis()), QueryUsage::plus);

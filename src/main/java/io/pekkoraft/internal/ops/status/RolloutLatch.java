@@ -2,7 +2,7 @@ package io.pekkoraft.internal.ops.status;
 
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +40,8 @@ public final class RolloutLatch {
   }
 
   private void checkLater() {
-    Timers.once(system.scheduler(), INTERVAL, this::check, RaftDispatchers.clients(system));
+    SchedulerTimers.once(
+        system.scheduler(), INTERVAL, this::check, RaftDispatchers.clients(system));
   }
 
   private void check() {

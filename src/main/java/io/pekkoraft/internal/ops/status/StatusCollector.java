@@ -14,7 +14,7 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
-import io.pekkoraft.internal.core.group.Explanations;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
@@ -117,7 +117,9 @@ final class StatusCollector {
     var peers = new GroupPeers(system, name, new TreeSet<>()).all();
     asked.add(
         new Asked(
-            name, peers, Explanations.of(system, name, peers, TIMEOUT).toCompletableFuture()));
+            name,
+            peers,
+            ExplanationCollector.of(system, name, peers, TIMEOUT).toCompletableFuture()));
   }
 
   private void askNodes() {

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.ops.status;
 
-import io.pekkoraft.internal.core.group.Traffic;
+import io.pekkoraft.internal.core.group.CommandStatistics;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -17,27 +17,28 @@ final class TrafficWindow {
 
   private final Deque<Sample> samples = new ArrayDeque<>();
 
-  private record Sample(long atNanos, Map<String, Traffic> counters) {}
+  private record Sample(long atNanos, Map<String, CommandStatistics> counters) {}
 
   /** The traffic of one node by type, within so many seconds. */
-  record Recent(double seconds, Map<String, Traffic> byType) {
+  record Recent(double seconds, Map<String, CommandStatistics> byType) {
     private double rate(long count) {
       return count / Math.max(1, seconds);
     }
   }
 
   /** Call it at the start, and then after each {@link #SAMPLE_INTERVAL}. */
-  synchronized void sample(long nowNanos, Map<String, Traffic> counters) {
+  synchronized void sample(long nowNanos, Map<String, CommandStatistics> counters) {
     samples.addLast(new Sample(nowNanos, counters));
     if (samples.size() > SAMPLES) {
       samples.removeFirst();
     }
   }
 
-  synchronized Recent recent(long nowNanos, Map<String, Traffic> counters) {
+  synchronized Recent recent(long nowNanos, Map<String, CommandStatistics> counters) {
     var oldest = samples.getFirst();
     var byType = new TreeMap<>(counters);
-    byType.replaceAll((type, now) -> now.since(oldest.counters().getOrDefault(type, Traffic.NONE)));
+    byType.replaceAll(
+        (type, now) -> now.since(oldest.counters().getOrDefault(type, CommandStatistics.NONE)));
     return new Recent((nowNanos - oldest.atNanos()) / 1e9, byType);
   }
 
@@ -52,11 +53,11 @@ final class TrafficWindow {
   }
 
   private static ClusterStatus.Traffic sum(Collection<Recent> nodes, String type) {
-    var all = Traffic.NONE;
+    var all = CommandStatistics.NONE;
     var commands = 0.0;
     var failures = 0.0;
     for (var node : nodes) {
-      var traffic = node.byType().getOrDefault(type, Traffic.NONE);
+      var traffic = node.byType().getOrDefault(type, CommandStatistics.NONE);
       all = all.plus(traffic);
       commands += node.rate(traffic.commands());
       failures += node.rate(traffic.failures());

@@ -2,10 +2,10 @@ package io.pekkoraft.internal.projection.admin;
 
 import io.pekkoraft.admin.ProjectionStatus.Gap;
 import io.pekkoraft.admin.ProjectionStatus.HeldBack;
-import io.pekkoraft.internal.core.common.util.Stages;
-import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.state.SourcePositions;
+import io.pekkoraft.internal.projection.view.GapDetector;
 import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.SweepRequests.Held;
@@ -36,7 +36,8 @@ record DeletionDiagnosis(
             .map(request -> client.ask(request, timeout).thenApply(Held::holders))
             .map(reply -> reply.exceptionally(silent -> List.of()))
             .toList();
-    var holders = Stages.all(byGroup).thenApply(all -> all.stream().flatMap(List::stream).toList());
+    var holders =
+        CompletionStages.all(byGroup).thenApply(all -> all.stream().flatMap(List::stream).toList());
     return new DeletionDiagnosis(client, timeout, holders);
   }
 
@@ -59,8 +60,9 @@ record DeletionDiagnosis(
     var state = stored.get();
     var isAccepted = state.gap().acceptedTo() > 0 || state.skips().isMoved();
     var gaps =
-        new Gaps(new StoredProjection(state.name(), client, timeout), state.header().generation());
-    var givenUp = state.view().isPresent() ? Positions.ofGivenUp(state) : List.<Position>of();
+        new GapDetector(
+            new StoredProjection(state.name(), client, timeout), state.header().buildNumber());
+    var givenUp = state.view().isPresent() ? SourcePositions.ofGivenUp(state) : List.<Position>of();
     return gaps.hasMissed(state)
         .thenCompose(
             hasMissed ->

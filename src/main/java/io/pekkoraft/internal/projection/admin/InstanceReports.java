@@ -44,16 +44,16 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
    * Leaves out the runs that are about to end, because a rebuild has ended. Until such a run
    * notices that, its node reports the instance twice, and one report concerns rows that are gone.
    *
-   * @param generation the only one that is live
+   * @param buildNumber the only one that is live
    */
-  InstanceReports withoutReplacedRuns(long generation) {
+  InstanceReports withoutReplacedRuns(long buildNumber) {
     var current =
-        where(it -> it.generation() == generation).instances.stream()
+        where(it -> it.buildNumber() == buildNumber).instances.stream()
             .map(OnNode::place)
             .collect(Collectors.toSet());
     return new InstanceReports(
         instances.stream()
-            .filter(it -> it.report().generation() == generation || !current.contains(it.place()))
+            .filter(it -> it.report().buildNumber() == buildNumber || !current.contains(it.place()))
             .toList(),
         silentNodes);
   }

@@ -4,10 +4,10 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.State;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.state.SourcePositions;
+import io.pekkoraft.internal.projection.view.GapDetector;
 import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Position;
@@ -34,7 +34,7 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
       return completedStage(Done.done());
     }
     requireUnused(status);
-    var gaps = new Gaps(stored, state.header().generation());
+    var gaps = new GapDetector(stored, state.header().buildNumber());
     var lacksEvents =
         force ? completedStage(false) : gaps.hasEventsAfter(state, ownPositions(), false);
     return lacksEvents
@@ -49,7 +49,7 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
               }
               var revision = state.offsetOf(key).revision();
               return stored.write(
-                  new RetireInstance(state.name(), state.header().generation(), key, revision));
+                  new RetireInstance(state.name(), state.header().buildNumber(), key, revision));
             })
         .thenApply(
             isRetired -> {
@@ -104,7 +104,7 @@ public record InstanceRetirement(StoredProjection stored, ProjectionState state,
   }
 
   private List<Position> ownPositions() {
-    return Positions.of(state).stream()
+    return SourcePositions.of(state).stream()
         .filter(it -> it.instance().equals(Optional.of(key)))
         .toList();
   }

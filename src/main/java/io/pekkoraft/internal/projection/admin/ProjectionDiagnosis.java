@@ -7,12 +7,12 @@ import io.pekkoraft.admin.ProjectionStatus.Rebuild;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.ProjectionStatus.TableSize;
 import io.pekkoraft.admin.ProjectionStatus.ViewSize;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.projection.admin.InstanceReports.OnNode;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.RebuildRules;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.projection.view.LocalInstances.Report;
 import io.pekkoraft.internal.projection.view.OffsetInspector;
@@ -46,10 +46,10 @@ record ProjectionDiagnosis(
     var own = nodes.where(report -> report.name().equals(name));
     var next = stored.flatMap(ProjectionState::rebuilding);
     if (next.isEmpty()) {
-      var current = stored.map(it -> own.withoutReplacedRuns(it.header().generation()));
+      var current = stored.map(it -> own.withoutReplacedRuns(it.header().buildNumber()));
       return status(name, stored, current.orElse(own), Optional.empty());
     }
-    Predicate<Report> isOfRebuild = it -> it.generation() == next.get().header().generation();
+    Predicate<Report> isOfRebuild = it -> it.buildNumber() == next.get().header().buildNumber();
     // An instance that leaves the frozen rows alone has not stopped.
     var header = stored.get().header();
     var served = header.isFrozen() ? own : own.where(isOfRebuild.negate());
@@ -96,7 +96,7 @@ record ProjectionDiagnosis(
     var uncovered = stored.stream().flatMap(it -> uncovered(it, own.where(any -> false)));
     var gap = deletions.gapOf(stored).toCompletableFuture();
     var heldBack = deletions.heldBackBy(name).toCompletableFuture();
-    return Stages.all(Stream.concat(instances, uncovered).toList())
+    return CompletionStages.all(Stream.concat(instances, uncovered).toList())
         .thenCombine(CompletableFuture.allOf(gap, heldBack), (all, done) -> all)
         .thenApply(
             all -> {
@@ -149,7 +149,7 @@ record ProjectionDiagnosis(
 
     var positions =
         stored.stream()
-            .flatMap(it -> Positions.of(it).stream())
+            .flatMap(it -> SourcePositions.of(it).stream())
             .filter(it -> it.instance().equals(Optional.of(key)))
             .toList();
 
@@ -166,7 +166,7 @@ record ProjectionDiagnosis(
   private Stream<CompletionStage<Instance>> uncovered(
       ProjectionState stored, InstanceReports none) {
     var state = none.state(Optional.of(stored.header().pause().isPaused()));
-    return Positions.of(stored).stream()
+    return SourcePositions.of(stored).stream()
         .filter(position -> position.instance().isEmpty())
         .map(position -> uncovered(position, nameOf(position.feed(), stored), state));
   }

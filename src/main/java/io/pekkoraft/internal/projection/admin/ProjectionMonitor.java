@@ -8,9 +8,9 @@ import io.pekkoraft.admin.ProjectionStatus.Listing;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeInfo;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
-import io.pekkoraft.internal.core.common.util.Cached;
+import io.pekkoraft.internal.core.common.util.CachedRequest;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
@@ -50,7 +50,7 @@ public final class ProjectionMonitor {
   private final TypedService<String, InstanceReports> ofOneNode;
 
   private final TypedService<Empty, InstanceReports> ofAllNodes;
-  private final Cached<Listing> overview;
+  private final CachedRequest<Listing> overview;
 
   /** Keeps a projection listed while its group does not answer. */
   private volatile Set<String> lastNames = Set.of();
@@ -77,7 +77,7 @@ public final class ProjectionMonitor {
             InstanceReports.class,
             request -> askEachNode());
     this.overview =
-        new Cached<>(SystemClock.of(system), MAX_AGE, () -> list(/* showsData= */ false));
+        new CachedRequest<>(SystemClock.of(system), MAX_AGE, () -> list(/* showsData= */ false));
   }
 
   /** For callers without the admin token. Calls within one second share their result. */
@@ -104,7 +104,7 @@ public final class ProjectionMonitor {
                     silent.remove(group);
                   }));
     }
-    return Stages.all(answers)
+    return CompletionStages.all(answers)
         .exceptionally(someAreSilent -> List.of())
         .thenCombine(askNodes(), (done, nodes) -> nodes)
         .thenComposeAsync(
@@ -119,7 +119,7 @@ public final class ProjectionMonitor {
                   names.stream()
                       .map(it -> diagnosis.status(it, Optional.ofNullable(stored.get(it))));
               var groups = silent.stream().map(Placement::groupName).toList();
-              return Stages.all(statuses.toList())
+              return CompletionStages.all(statuses.toList())
                   .thenApply(all -> new Listing(all, groups, nodes.silentNodes()));
             },
             RaftDispatchers.clients(system));
@@ -209,7 +209,7 @@ public final class ProjectionMonitor {
     if (!knowsMembers) {
       answers.add(completedStage(InstanceReports.silent("(members not known yet)")));
     }
-    return Stages.all(answers).thenApply(InstanceReports::union);
+    return CompletionStages.all(answers).thenApply(InstanceReports::union);
   }
 
   private CompletionStage<InstanceReports> ownReports(String ownName) {

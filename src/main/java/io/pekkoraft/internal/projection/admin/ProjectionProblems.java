@@ -39,7 +39,7 @@ final class ProjectionProblems {
   private static Optional<Problem> heldDeletions(ProjectionStatus status) {
     // A rebuild holds the events of an instance that it waits for, whatever that one's old lag is.
     var idle =
-        generationsOf(status)
+        buildsOf(status)
             .flatMap(it -> it.instances().stream())
             .filter(it -> it.state() == State.STOPPED || it.state() == State.PAUSED)
             .filter(it -> status.rebuild().isPresent() || !it.lagMillis().equals(Optional.of(0L)))
@@ -71,7 +71,7 @@ final class ProjectionProblems {
 
   private static Optional<Problem> failedIndexes(ProjectionStatus status) {
     var indexes =
-        generationsOf(status)
+        buildsOf(status)
             .flatMap(it -> it.view().stream())
             .flatMap(it -> it.failedIndexes().stream())
             .distinct()
@@ -93,7 +93,7 @@ final class ProjectionProblems {
                     + "` shows the cause. Deploy a release that corrects or removes the index."));
   }
 
-  private static Stream<ProjectionStatus> generationsOf(ProjectionStatus status) {
+  private static Stream<ProjectionStatus> buildsOf(ProjectionStatus status) {
     return Stream.concat(Stream.of(status), status.rebuild().stream().map(it -> it.progress()));
   }
 }

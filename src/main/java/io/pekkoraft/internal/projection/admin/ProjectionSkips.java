@@ -4,13 +4,13 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Failure;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.core.common.util.Stages;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.Offsets;
@@ -41,34 +41,39 @@ public record ProjectionSkips(
 
   /** Oldest first. */
   public CompletionStage<List<SkippedEvent>> list(ProjectionState state) {
-    var feeds = Positions.of(state).stream().map(Position::feed).distinct().toList();
+    var feeds = SourcePositions.of(state).stream().map(Position::feed).distinct().toList();
     var source = new FeedLookup(system, feeds);
-    var order = Comparator.comparingLong(Skip::at).thenComparing(it -> it.number().orElse(0L));
+    var order =
+        Comparator.comparingLong(SkipRecord::at).thenComparing(it -> it.number().orElse(0L));
     return Source.completionStage(skipsOf(state))
         .mapConcat(skips -> skips.stream().sorted(order).toList())
         .mapAsync(PARALLEL_LOOKUPS, skip -> eventOf(skip, source).thenApply(it -> shown(skip, it)))
         .runWith(Sink.seq(), system);
   }
 
-  private CompletionStage<List<Skip>> skipsOf(ProjectionState state) {
-    return stored.read(new ReadSkips(stored.name(), state.header().generation()));
+  private CompletionStage<List<SkipRecord>> skipsOf(ProjectionState state) {
+    return stored.read(new ReadSkips(stored.name(), state.header().buildNumber()));
   }
 
   /** If the skip has not recorded its event, the event can be looked up until it is deleted. */
-  private static CompletionStage<Optional<Skip.Event>> eventOf(Skip skip, FeedLookup source) {
+  private static CompletionStage<Optional<SkipRecord.Event>> eventOf(
+      SkipRecord skip, FeedLookup source) {
     return skip.number()
         .filter(
-            offset -> offset > 0 && skip.reason() != Skip.Reason.MOVED && skip.event().isEmpty())
-        .map(offset -> source.at(Offsets.ofWhole(offset)).thenApply(it -> it.map(Skip.Event::of)))
+            offset ->
+                offset > 0 && skip.reason() != SkipRecord.Reason.MOVED && skip.event().isEmpty())
+        .map(
+            offset ->
+                source.at(Offsets.ofWhole(offset)).thenApply(it -> it.map(SkipRecord.Event::of)))
         .orElse(completedStage(skip.event()));
   }
 
-  private static SkippedEvent shown(Skip skip, Optional<Skip.Event> event) {
+  private static SkippedEvent shown(SkipRecord skip, Optional<SkipRecord.Event> event) {
     return new SkippedEvent(
         skip.instance(),
         skip.offset(),
-        event.map(Skip.Event::persistenceId),
-        event.map(Skip.Event::number),
+        event.map(SkipRecord.Event::persistenceId),
+        event.map(SkipRecord.Event::number),
         SkippedEvent.Reason.valueOf(skip.reason().name()),
         Optional.of(skip.cause()).filter(it -> !it.isEmpty()),
         Instant.ofEpochMilli(skip.at()));
@@ -87,7 +92,8 @@ public record ProjectionSkips(
                       .toList();
               return failing.isEmpty()
                   ? requireSkipped(state, status, key, offset)
-                  : Stages.all(failing.stream().map(it -> order(it, key, offset)).toList())
+                  : CompletionStages.all(
+                          failing.stream().map(it -> order(it, key, offset)).toList())
                       .thenApply(all -> Done.done());
             });
   }
@@ -99,8 +105,8 @@ public record ProjectionSkips(
   }
 
   private static ProjectionStatus statusOf(
-      ProjectionState generation, ProjectionState served, ProjectionStatus status) {
-    var isServed = generation.header().generation() == served.header().generation();
+      ProjectionState build, ProjectionState served, ProjectionStatus status) {
+    var isServed = build.header().buildNumber() == served.header().buildNumber();
     return isServed ? status : status.rebuild().orElseThrow().progress();
   }
 
@@ -115,7 +121,7 @@ public record ProjectionSkips(
   /** Repeating a command that has succeeded is no error. */
   private CompletionStage<Done> requireSkipped(
       ProjectionState state, ProjectionStatus status, String key, String offset) {
-    return Stages.all(state.live().stream().map(it -> isListed(it, key, offset)).toList())
+    return CompletionStages.all(state.live().stream().map(it -> isListed(it, key, offset)).toList())
         .thenApply(
             listed -> {
               if (!listed.contains(true)) {
@@ -130,16 +136,15 @@ public record ProjectionSkips(
         .thenApply(
             skips ->
                 skips.stream()
-                    .filter(it -> it.reason() != Skip.Reason.MOVED)
+                    .filter(it -> it.reason() != SkipRecord.Reason.MOVED)
                     .anyMatch(it -> it.instance().equals(key) && it.offset().equals(offset)));
   }
 
   private CompletionStage<Done> order(ProjectionState state, String key, String offset) {
-    var generation = state.header().generation();
-    return Source.completionStage(
-            stored.write(new OrderSkip(stored.name(), generation, key, offset)))
+    var build = state.header().buildNumber();
+    return Source.completionStage(stored.write(new OrderSkip(stored.name(), build, key, offset)))
         .flatMapConcat(isStored -> Source.tick(POLL_INTERVAL, POLL_INTERVAL, Done.done()))
-        .mapAsync(1, tick -> isFollowed(generation, key, offset))
+        .mapAsync(1, tick -> isFollowed(build, key, offset))
         .filter(Boolean::booleanValue)
         .takeWithin(stored.timeout())
         .orElse(Source.single(false))
@@ -160,10 +165,10 @@ public record ProjectionSkips(
   }
 
   /** Fails if the order can have no effect any more. */
-  private CompletionStage<Boolean> isFollowed(long generation, String key, String offset) {
+  private CompletionStage<Boolean> isFollowed(long build, String key, String offset) {
     // The order is read last. Otherwise the instance could skip the event and fail at the next one
     // between the two reads, which would look as if it had passed the event without a skip.
-    return failingAt(generation, key)
+    return failingAt(build, key)
         .thenCompose(
             at ->
                 stored
@@ -171,7 +176,7 @@ public record ProjectionSkips(
                     .thenApply(
                         served ->
                             served
-                                .in(generation)
+                                .in(build)
                                 .orElseThrow(
                                     () ->
                                         notSkipped(
@@ -182,7 +187,7 @@ public record ProjectionSkips(
                     .thenCompose(state -> isFollowed(state, at, key, offset)));
   }
 
-  private CompletionStage<Optional<String>> failingAt(long generation, String key) {
+  private CompletionStage<Optional<String>> failingAt(long build, String key) {
     return stored
         .state(Optional.empty())
         .thenCompose(
@@ -192,7 +197,7 @@ public record ProjectionSkips(
                     .thenApply(
                         status ->
                             served
-                                .in(generation)
+                                .in(build)
                                 .flatMap(
                                     state -> failingAt(statusOf(state, served, status), key))));
   }

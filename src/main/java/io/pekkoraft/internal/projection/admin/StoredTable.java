@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.values.KeyType;
 import io.pekkoraft.internal.core.common.values.ValueType;
 import io.pekkoraft.internal.projection.admin.ProjectionApi.Row;
@@ -78,8 +78,8 @@ public final class StoredTable {
   }
 
   /** Empty if no release has declared the table in a generation. */
-  private Optional<KeyType> keyTypeIn(ProjectionState generation) {
-    return generation.view().flatMap(it -> it.table(table)).map(it -> KeyType.parse(it.keyType()));
+  private Optional<KeyType> keyTypeIn(ProjectionState build) {
+    return build.view().flatMap(it -> it.table(table)).map(it -> KeyType.parse(it.keyType()));
   }
 
   CompletionStage<RowPage> rows(
@@ -113,7 +113,7 @@ public final class StoredTable {
 
   CompletionStage<Optional<Row>> row(List<String> key) {
     var keyType = keyTypeIn(state);
-    return Stages.mapIfPresent(
+    return CompletionStages.mapIfPresent(
             keyType,
             it -> stored.rows(List.of(storedKey(it, key))).thenApply(page -> page.rows().get(0)))
         .thenApplyAsync(
@@ -125,9 +125,9 @@ public final class StoredTable {
     return RowKeys.of(table, keyType.parseAndEncode(key));
   }
 
-  private CompletionStage<ProjectionRequests.Row> read(long generation, String key) {
+  private CompletionStage<ProjectionRequests.Row> read(long build, String key) {
     return stored
-        .read(new ReadRows(stored.name(), generation, List.of(key)))
+        .read(new ReadRows(stored.name(), build, List.of(key)))
         .thenApply(page -> page.rows().get(0));
   }
 
@@ -154,11 +154,11 @@ public final class StoredTable {
   public CompletionStage<Boolean> delete(List<String> key) {
     var deletions = new ArrayList<CompletionStage<Boolean>>();
     var refusals = new ArrayList<IllegalArgumentException>();
-    for (var generation : state.live()) {
+    for (var build : state.live()) {
       try {
-        keyTypeIn(generation)
+        keyTypeIn(build)
             .map(it -> storedKey(it, key))
-            .ifPresent(it -> deletions.add(delete(generation.header().generation(), it, 1)));
+            .ifPresent(it -> deletions.add(delete(build.header().buildNumber(), it, 1)));
       } catch (IllegalArgumentException otherType) {
         refusals.add(otherType);
       }
@@ -166,17 +166,17 @@ public final class StoredTable {
     if (deletions.isEmpty() && !refusals.isEmpty()) {
       throw refusals.get(0);
     }
-    return Stages.all(deletions).thenApply(existed -> existed.contains(true));
+    return CompletionStages.all(deletions).thenApply(existed -> existed.contains(true));
   }
 
-  private CompletionStage<Boolean> delete(long generation, String key, int attempt) {
+  private CompletionStage<Boolean> delete(long build, String key, int attempt) {
     if (attempt > DELETE_ATTEMPTS) {
       throw new Overloaded(
           "The row keeps changing. Pause " + stored.name() + ", and delete it again.");
     }
-    return read(generation, key)
-        .thenApply(row -> row.value().map(it -> deletion(stored.name(), generation, row)))
-        .thenCompose(commit -> Stages.mapIfPresent(commit, stored::write))
+    return read(build, key)
+        .thenApply(row -> row.value().map(it -> deletion(stored.name(), build, row)))
+        .thenCompose(commit -> CompletionStages.mapIfPresent(commit, stored::write))
         .thenCompose(
             outcome -> {
               if (outcome.isEmpty()) {
@@ -185,13 +185,13 @@ public final class StoredTable {
               return switch (outcome.get()) {
                 case COMMITTED -> completedStage(true);
                 case INTERRUPTED -> completedStage(false); // Its generation has ended.
-                default -> delete(generation, key, attempt + 1);
+                default -> delete(build, key, attempt + 1);
               };
             });
   }
 
   /** It names the row's revision, so that a delayed copy of it can't delete a later row. */
-  private static Commit deletion(String name, long generation, ProjectionRequests.Row row) {
+  private static Commit deletion(String name, long build, ProjectionRequests.Row row) {
     var transaction =
         new Transaction(
             Optional.empty(),
@@ -199,6 +199,6 @@ public final class StoredTable {
             List.of(RowRead.of(row)),
             List.of(new RowChange(row.key(), Optional.empty(), List.of())),
             new Reservation(0, 0, 0, 0));
-    return new Commit(name, generation, List.of(), Optional.of(transaction));
+    return new Commit(name, build, List.of(), Optional.of(transaction));
   }
 }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.projection.protocol;
 import io.pekkoraft.internal.projection.state.ProjectionHolds;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.store.Holds;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.client.ProjectionProtocol;
 import io.pekkoraft.internal.store.client.RequestFormat;
@@ -22,7 +22,7 @@ public final class ProjectionCalls {
         }
 
         @Override
-        public CompletionStage<Holds> holds(
+        public CompletionStage<DeletionHolds> holds(
             EventClient client, boolean mayBeStale, Duration timeout) {
           return list(client, mayBeStale, timeout).thenApply(ProjectionHolds::of);
         }

@@ -47,7 +47,7 @@ final class RowFormat {
 
   static void writeScans(RecordOutput out, ScanRows request) {
     out.text(request.name())
-        .number(request.inGeneration())
+        .number(request.inBuild())
         .list(
             request.scans(),
             (it, scan) ->

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.projection.rules;
 
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
 import io.pekkoraft.internal.projection.state.SliceHandover;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -30,7 +30,7 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   void requireSameTypes() {
     for (var instance : state.instances()) {
       // An offset of the application's own type may hold a position for each entity type.
-      if (Positions.numberOf(state.offsetOf(instance.key())).isPresent()) {
+      if (SourcePositions.numberOf(state.offsetOf(instance.key())).isPresent()) {
         var read = feedsOf(instance);
         for (var feed : read) {
           for (var source : sources) {
@@ -86,7 +86,7 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
    */
   void requireAddedTypesChecked(long checkedTo) {
     if (SliceHandover.addsType(state, key, sources)
-        && Positions.numberOf(state.offsetOf(key)).orElseThrow() > checkedTo) {
+        && SourcePositions.numberOf(state.offsetOf(key)).orElseThrow() > checkedTo) {
       throw refusal(
           "can't add an entity type while an older release of it is processing events. It tries"
               + " again when it restarts.");

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.projection.rules;
 
-import io.pekkoraft.internal.projection.state.Gap;
+import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.SourceStarts;
-import io.pekkoraft.internal.store.schema.Decision;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import org.apache.pekko.Done;
@@ -14,27 +14,27 @@ import org.apache.pekko.Done;
  * Records that a generation has missed deleted events, that an operator has accepted that, and
  * which removed entities it ignores.
  */
-record GapRules(StoredGeneration generation) {
-  Decision<Done> recordGap(RecordGap request) {
+record GapRules(StoredBuild build) {
+  RequestDecision<Done> recordGap(RecordGap request) {
     return changeGap(
-        request.generation(),
+        request.buildNumber(),
         (gap, now) -> request.isAccepted() ? gap.withAcceptedTo(now) : gap.missed());
   }
 
-  Decision<Done> fixStart(FixStart request) {
-    var state = generation.state(Optional.empty());
+  RequestDecision<Done> fixStart(FixStart request) {
+    var state = build.state(Optional.empty());
     var source = request.start().source();
-    if (!generation.is(request.inGeneration())
+    if (!build.is(request.inBuild())
         || SourceStarts.of(state, source) != SourceStarts.PENDING
         || SourceStarts.firstOfOtherTags(state, source) != request.basedOn()) {
       return change -> Done.done();
     }
-    return changeGap(request.inGeneration(), (gap, now) -> gap.withStart(request.start()));
+    return changeGap(request.inBuild(), (gap, now) -> gap.withStart(request.start()));
   }
 
-  Decision<Done> changeConsent(ChangeConsent request) {
+  RequestDecision<Done> changeConsent(ChangeConsent request) {
     return changeGap(
-        request.generation(),
+        request.buildNumber(),
         (gap, now) ->
             switch (request.step()) {
               case GIVE -> gap.withConsentTo(now);
@@ -45,13 +45,14 @@ record GapRules(StoredGeneration generation) {
   /**
    * @param next gets the stored gap, and the offset of this write
    */
-  private Decision<Done> changeGap(long number, BiFunction<Gap, Long, Gap> next) {
-    if (number != generation.servedHeader().nextGeneration()
-        && generation.live().stream().noneMatch(it -> it.is(number))) {
+  private RequestDecision<Done> changeGap(
+      long number, BiFunction<ProjectionGap, Long, ProjectionGap> next) {
+    if (number != build.servedHeader().nextBuildNumber()
+        && build.live().stream().noneMatch(it -> it.is(number))) {
       return change -> Done.done();
     }
-    var at = new ProjectionKeys(generation.name(), number);
-    var before = generation.gapIn(at);
+    var at = new ProjectionKeys(build.name(), number);
+    var before = build.gapIn(at);
     return change -> {
       change.put(at.gap(), ProjectionRecords.encode(next.apply(before, change.nextOffset())));
       return Done.done();

@@ -1,20 +1,20 @@
 package io.pekkoraft.internal.projection.rules;
 
-import io.pekkoraft.internal.projection.state.Gap;
+import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjection;
-import io.pekkoraft.internal.store.schema.Decision;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import org.apache.pekko.Done;
 
 /** Stores the state of a projection from an export, unless the projection already exists. */
-record ImportRules(StoredGeneration generation) {
-  Decision<Done> importProjection(ImportProjection request) {
+record ImportRules(StoredBuild build) {
+  RequestDecision<Done> importProjection(ImportProjection request) {
     var state = request.state();
-    var header = generation.header();
-    var keys = generation.keys();
+    var header = build.header();
+    var keys = build.keys();
     return change -> {
-      if (!header.exists() && state.header().generation() == header.generation()) {
-        generation.putHeader(
-            generation
+      if (!header.exists() && state.header().buildNumber() == header.buildNumber()) {
+        build.putHeader(
+            build
                 .servedHeader()
                 .withOrigin(state.header().origin())
                 .withPause(state.header().pause()),
@@ -23,7 +23,7 @@ record ImportRules(StoredGeneration generation) {
         state
             .instances()
             .forEach(it -> change.put(keys.instance(it.key()), ProjectionRecords.encode(it)));
-        if (!state.gap().equals(Gap.NONE)) {
+        if (!state.gap().equals(ProjectionGap.NONE)) {
           change.put(keys.gap(), ProjectionRecords.encode(state.gap()));
         }
         if (!state.gap().rejections().isEmpty()) {

@@ -10,8 +10,8 @@ import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
 import io.pekkoraft.internal.projection.state.SliceHandover;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.SequenceConflict;
-import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import java.util.List;
 import org.apache.pekko.Done;
 
@@ -22,7 +22,7 @@ import org.apache.pekko.Done;
  */
 record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   /** Records an instance with its sources, and gives it those of their slices that are free. */
-  Decision<Done> register(Register request) {
+  RequestDecision<Done> register(Register request) {
     var before = state.instanceOrNew(request.key());
     if (request.sources().isEmpty()) {
       return change -> store(state.with(before.withGivenUp(false)), change);
@@ -40,7 +40,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /** Repeats the claim of an instance to its recorded sources. */
-  Decision<Done> claim(String key) {
+  RequestDecision<Done> claim(String key) {
     var instance = state.instance(key);
     if (instance.isEmpty()) {
       return change -> Done.done();
@@ -50,12 +50,12 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     return claim(key, sources);
   }
 
-  private Decision<Done> claim(String key, List<Feed> sources) {
+  private RequestDecision<Done> claim(String key, List<Feed> sources) {
     return change ->
         store(SliceHandover.claim(state, key, sources, change.timestampFor(0)), change);
   }
 
-  Decision<Boolean> retire(RetireInstance request) {
+  RequestDecision<Boolean> retire(RetireInstance request) {
     var instance = state.instance(request.key());
     if (instance.isEmpty()
         || state.rebuilding().isPresent()
@@ -69,7 +69,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /** Extends the commit with which an operator sets an offset. */
-  Decision<Outcome> settingOffsets(Commit commit, Decision<Outcome> decision) {
+  RequestDecision<Outcome> settingOffsets(Commit commit, RequestDecision<Outcome> decision) {
     return change -> {
       var outcome = decision.applyTo(change);
       for (var offset : commit.offsets()) {

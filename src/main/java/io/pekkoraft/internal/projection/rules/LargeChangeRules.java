@@ -3,8 +3,8 @@ package io.pekkoraft.internal.projection.rules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Read;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.store.replica.ReadHandle;
-import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import java.util.Optional;
 import org.apache.pekko.Done;
 
@@ -19,8 +19,8 @@ final class LargeChangeRules {
    * Applies the next batch of an unfinished change, in whichever generation of the projection. That
    * precedes any other write of the projection.
    */
-  static Optional<Decision<?>> finish(StoredGeneration generation) {
-    return generation.served().live().stream()
+  static Optional<RequestDecision<?>> finish(StoredBuild build) {
+    return build.served().live().stream()
         .filter(LargeChangeRules::isUnfinishedIn)
         .findAny()
         .map(
@@ -32,13 +32,13 @@ final class LargeChangeRules {
    * Rows are half changed while a large change is applied. The state is as before that change,
    * which suits all but an instance that is about to continue from its offset.
    */
-  static boolean mustWait(Read<?> read, StoredGeneration generation) {
+  static boolean mustWait(Read<?> read, StoredBuild build) {
     if (read instanceof ReadProjection state) {
       return state.key().isPresent()
           && !state.mayBeStale()
-          && generation.live().stream().anyMatch(LargeChangeRules::isUnfinishedIn);
+          && build.live().stream().anyMatch(LargeChangeRules::isUnfinishedIn);
     }
-    return isUnfinishedIn(generation);
+    return isUnfinishedIn(build);
   }
 
   /** The decision for a read that {@link #mustWait}. */
@@ -49,13 +49,13 @@ final class LargeChangeRules {
 
   /** The data with the unfinished change of the served generation, if that has one. */
   static ReadHandle withWholeChanges(String name, ReadHandle store) {
-    var served = StoredGeneration.served(name, store);
+    var served = StoredBuild.served(name, store);
     return isUnfinishedIn(served)
         ? ViewChange.asIfApplied(served.keys(), served.view().orElseThrow().largeChange(), store)
         : store;
   }
 
-  private static boolean isUnfinishedIn(StoredGeneration generation) {
-    return generation.view().filter(it -> it.largeChange().isUnfinished()).isPresent();
+  private static boolean isUnfinishedIn(StoredBuild build) {
+    return build.view().filter(it -> it.largeChange().isUnfinished()).isPresent();
   }
 }

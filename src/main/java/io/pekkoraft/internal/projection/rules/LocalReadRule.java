@@ -9,7 +9,7 @@ import java.util.Optional;
  * Decides whether a replica that may be behind its leader can serve the rows for a handler.
  *
  * <p>The leader validates the reads of each commit, so outdated rows normally cost only a conflict.
- * But {@link Commits} has two assumptions, which this rule checks in the same snapshot of the
+ * But {@link CommitRules} has two assumptions, which this rule checks in the same snapshot of the
  * replica from which the rows are read:
  *
  * <ul>
@@ -34,16 +34,16 @@ public final class LocalReadRule {
    * @return empty if the leader must answer the read
    */
   public static <R> Optional<R> answer(Read<R> read, StoredOffset lastCommit, ReadHandle replica) {
-    var generation = new StoredGeneration(read.name(), read.inGeneration(), replica);
+    var build = new StoredBuild(read.name(), read.inBuild(), replica);
     var hasLastCommit =
         replica
-            .get(generation.keys().offset(lastCommit.key(), lastCommit.isOfPartition()))
+            .get(build.keys().offset(lastCommit.key(), lastCommit.isOfPartition()))
             .map(ProjectionRecords::offset)
             .filter(stored -> stored.run() == lastCommit.run())
             .filter(stored -> stored.revision() >= lastCommit.revision())
             .isPresent();
-    return hasLastCommit && !LargeChangeRules.mustWait(read, generation)
-        ? Optional.of(read.answerBy(new ProjectionReadRules(generation)))
+    return hasLastCommit && !LargeChangeRules.mustWait(read, build)
+        ? Optional.of(read.answerBy(new ProjectionReadRules(build)))
         : Optional.empty();
   }
 }

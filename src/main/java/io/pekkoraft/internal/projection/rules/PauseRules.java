@@ -3,13 +3,13 @@ package io.pekkoraft.internal.projection.rules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
-import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 
 /** Pauses and resumes a projection, or one of its instances in all live generations. */
-record PauseRules(StoredGeneration generation) {
-  Decision<Boolean> setPaused(SetPaused request) {
-    var state = generation.state(request.key());
+record PauseRules(StoredBuild build) {
+  RequestDecision<Boolean> setPaused(SetPaused request) {
+    var state = build.state(request.key());
     var before = state.pauseOf(request.key());
     return change -> {
       if (before.at() != request.basedOn()) {
@@ -20,7 +20,7 @@ record PauseRules(StoredGeneration generation) {
           .key()
           .ifPresentOrElse(
               key -> state.live().forEach(it -> pauseInstance(it, key, pause, change)),
-              () -> generation.putHeader(generation.servedHeader().withPause(pause), change));
+              () -> build.putHeader(build.servedHeader().withPause(pause), change));
       return pause.isPaused();
     };
   }
@@ -28,7 +28,7 @@ record PauseRules(StoredGeneration generation) {
   private void pauseInstance(
       ProjectionState state, String key, Pause pause, MutationBuilder change) {
     change.put(
-        new ProjectionKeys(state.name(), state.header().generation()).instance(key),
+        new ProjectionKeys(state.name(), state.header().buildNumber()).instance(key),
         ProjectionRecords.encode(state.instanceOrNew(key).withPause(pause)));
   }
 }

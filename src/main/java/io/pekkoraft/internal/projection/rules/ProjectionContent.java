@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.GroupContent;
 import io.pekkoraft.internal.store.schema.Keys;
@@ -32,7 +32,7 @@ public record ProjectionContent(ReadHandle handle) {
     }
     return headers.stream()
         .map(Keys::idOf)
-        .map(it -> StoredGeneration.stateOf(it, whole(it).handle))
+        .map(it -> StoredBuild.stateOf(it, whole(it).handle))
         .filter(
             it ->
                 it.header().exists()
@@ -54,19 +54,19 @@ public record ProjectionContent(ReadHandle handle) {
   }
 
   public void rows(ProjectionState projection, Consumer<RowChange> visitor) {
-    var keys = new ProjectionKeys(projection.name(), projection.header().generation());
+    var keys = new ProjectionKeys(projection.name(), projection.header().buildNumber());
     whole(projection.name())
         .scan(
             keys.row(""),
             (key, value) -> {
-              var row = Rows.Stored.decode(value);
+              var row = ViewRowReader.Stored.decode(value);
               var rowKey = new String(keys.positionOf(key), UTF_8);
               visitor.accept(new RowChange(rowKey, Optional.of(row.value()), row.indexKeys()));
             });
   }
 
-  public List<Skip> skips(ProjectionState projection) {
-    var keys = new ProjectionKeys(projection.name(), projection.header().generation());
+  public List<SkipRecord> skips(ProjectionState projection) {
+    var keys = new ProjectionKeys(projection.name(), projection.header().buildNumber());
     return new SkipRules(keys, whole(projection.name()).handle).list();
   }
 

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.projection.rules;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.projection.state.RowKeys;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
 import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.schema.Keys;
@@ -36,13 +36,13 @@ final class ProjectionKeys {
   /** All keys of this generation begin with it, and those of earlier ones are lower. */
   final byte[] prefix;
 
-  ProjectionKeys(String name, long generation) {
+  ProjectionKeys(String name, long buildNumber) {
     var bytes = Keys.name(name);
     this.prefix =
         Keys.begin('w', sliceOf(name), Short.BYTES + bytes.length + Integer.BYTES)
             .putShort((short) bytes.length)
             .put(bytes)
-            .putInt(Math.toIntExact(generation))
+            .putInt(Math.toIntExact(buildNumber))
             .array();
   }
 
@@ -94,9 +94,9 @@ final class ProjectionKeys {
     return key('t', Bytes.EMPTY, "");
   }
 
-  byte[] skip(Skip skip) {
+  byte[] skip(SkipRecord skip) {
     var reference =
-        new RecordOutput().text(skip.instance()).flag(skip.reason() == Skip.Reason.MOVED);
+        new RecordOutput().text(skip.instance()).flag(skip.reason() == SkipRecord.Reason.MOVED);
     return key('t', Bytes.wrap(reference.toArray()), skip.offset());
   }
 

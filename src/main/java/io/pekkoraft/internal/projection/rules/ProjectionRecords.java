@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.projection.rules;
 
-import io.pekkoraft.internal.projection.state.Gap;
-import io.pekkoraft.internal.projection.state.Ownership;
+import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
 import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
 import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
 import io.pekkoraft.internal.projection.state.ProjectionState.Rebuild;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.projection.state.Skip;
-import io.pekkoraft.internal.projection.state.Skips;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SkipSummary;
+import io.pekkoraft.internal.projection.state.SliceOwnership;
 import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.projection.state.ViewState.Indexes;
 import io.pekkoraft.internal.projection.state.ViewState.LargeChange;
@@ -31,10 +31,10 @@ final class ProjectionRecords {
   static byte[] encode(Header header) {
     var out =
         write(
-                new RecordOutput().number(header.generation()).number(header.origin().ordinal()),
+                new RecordOutput().number(header.buildNumber()).number(header.origin().ordinal()),
                 header.pause())
             .number(header.clearedIn())
-            .number(header.rebuild().generation())
+            .number(header.rebuild().buildNumber())
             .number(header.rebuild().phase().ordinal());
     var thaws = header.rebuild().thaws();
     return (thaws == 0 ? out : out.number(thaws)).toArray();
@@ -45,7 +45,7 @@ final class ProjectionRecords {
     var header = new Header(in.number(), Origin.values()[in.integer()], pause(in));
     return in.hasMore()
         ? new Header(
-            header.generation(),
+            header.buildNumber(),
             header.origin(),
             header.pause(),
             in.number(),
@@ -88,7 +88,7 @@ final class ProjectionRecords {
         in.text(), in.flag(), in.number(), in.number(), in.optional(RecordInput::payload));
   }
 
-  static byte[] encode(Skip skip) {
+  static byte[] encode(SkipRecord skip) {
     return new RecordOutput()
         .text(skip.instance())
         .text(skip.offset())
@@ -99,16 +99,17 @@ final class ProjectionRecords {
         .toArray();
   }
 
-  static Skip skip(byte[] value) {
+  static SkipRecord skip(byte[] value) {
     var in = new RecordInput(value);
     var skip =
-        new Skip(in.text(), in.text(), Skip.Reason.values()[in.integer()], in.text(), in.number());
+        new SkipRecord(
+            in.text(), in.text(), SkipRecord.Reason.values()[in.integer()], in.text(), in.number());
     return in.hasMore()
-        ? skip.withEvent(in.optional(it -> new Skip.Event(it.text(), it.number())))
+        ? skip.withEvent(in.optional(it -> new SkipRecord.Event(it.text(), it.number())))
         : skip;
   }
 
-  static byte[] encode(Skips skips) {
+  static byte[] encode(SkipSummary skips) {
     return new RecordOutput()
         .number(skips.count())
         .number(skips.listed())
@@ -118,9 +119,9 @@ final class ProjectionRecords {
         .toArray();
   }
 
-  static Skips skips(byte[] value) {
+  static SkipSummary skips(byte[] value) {
     var in = new RecordInput(value);
-    return new Skips(in.number(), in.integer(), in.integer(), in.flag(), orders(in));
+    return new SkipSummary(in.number(), in.integer(), in.integer(), in.flag(), orders(in));
   }
 
   private static Map<String, String> orders(RecordInput in) {
@@ -139,7 +140,7 @@ final class ProjectionRecords {
   }
 
   /** The rejections are stored apart. */
-  static byte[] encode(Gap gap) {
+  static byte[] encode(ProjectionGap gap) {
     return new RecordOutput()
         .number(gap.acceptedTo())
         .flag(gap.isMissed())
@@ -148,24 +149,24 @@ final class ProjectionRecords {
         .toArray();
   }
 
-  static Gap gap(byte[] value) {
+  static ProjectionGap gap(byte[] value) {
     var in = new RecordInput(value);
-    return new Gap(
+    return new ProjectionGap(
         in.number(),
         in.flag(),
         in.hasMore() ? in.number() : 0,
-        in.hasMore() ? in.list(it -> new Gap.Start(feed(it), it.number())) : List.of(),
+        in.hasMore() ? in.list(it -> new ProjectionGap.Start(feed(it), it.number())) : List.of(),
         List.of());
   }
 
-  static byte[] encodeRejections(List<Gap.Rejection> rejections) {
+  static byte[] encodeRejections(List<ProjectionGap.Rejection> rejections) {
     return new RecordOutput()
         .list(rejections, (out, it) -> write(out.text(it.instance()), it.feed()))
         .toArray();
   }
 
-  static List<Gap.Rejection> rejections(byte[] value) {
-    return new RecordInput(value).list(it -> new Gap.Rejection(it.text(), feed(it)));
+  static List<ProjectionGap.Rejection> rejections(byte[] value) {
+    return new RecordInput(value).list(it -> new ProjectionGap.Rejection(it.text(), feed(it)));
   }
 
   static byte[] encode(ViewState view) {
@@ -237,8 +238,9 @@ final class ProjectionRecords {
     out.number(share.after());
   }
 
-  private static Ownership ownership(RecordInput in) {
-    return new Ownership(in.list(it -> new Share(feed(it), it.number())), in.number(), in.number());
+  private static SliceOwnership ownership(RecordInput in) {
+    return new SliceOwnership(
+        in.list(it -> new Share(feed(it), it.number())), in.number(), in.number());
   }
 
   private static Pause pause(RecordInput in) {

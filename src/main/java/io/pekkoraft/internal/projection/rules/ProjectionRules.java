@@ -25,11 +25,11 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Write;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.replica.ReadHandle;
-import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.ProjectionDecider;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import java.util.Optional;
 import org.apache.pekko.Done;
 
@@ -37,160 +37,156 @@ import org.apache.pekko.Done;
  * The entry point for the requests of projections. It selects the generation that a request names,
  * and passes the request to the rules of its topic.
  */
-public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<Decision<?>> {
+public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<RequestDecision<?>> {
   /** These rules in the form in which the writers of the store call them. */
   public static final ProjectionDecider DECIDER = new Decider();
 
-  private final StoredGeneration generation;
+  private final StoredBuild build;
 
-  private ProjectionRules(StoredGeneration generation) {
-    this.generation = generation;
+  private ProjectionRules(StoredBuild build) {
+    this.build = build;
   }
 
-  private static Decision<?> decide(Write<?> write, ReadHandle store) {
-    var generation = new StoredGeneration(write.name(), write.inGeneration(), store);
-    var rules = new ProjectionRules(generation);
-    return LargeChangeRules.finish(generation).orElseGet(() -> write.decideBy(rules));
+  private static RequestDecision<?> decide(Write<?> write, ReadHandle store) {
+    var build = new StoredBuild(write.name(), write.inBuild(), store);
+    var rules = new ProjectionRules(build);
+    return LargeChangeRules.finish(build).orElseGet(() -> write.decideBy(rules));
   }
 
-  private static Decision<?> decide(Read<?> read, ReadHandle store) {
-    var generation = new StoredGeneration(read.name(), read.inGeneration(), store);
-    return LargeChangeRules.mustWait(read, generation)
+  private static RequestDecision<?> decide(Read<?> read, ReadHandle store) {
+    var build = new StoredBuild(read.name(), read.inBuild(), store);
+    return LargeChangeRules.mustWait(read, build)
         ? LargeChangeRules::waitForSweep
-        : result(read.answerBy(new ProjectionReadRules(generation)));
+        : result(read.answerBy(new ProjectionReadRules(build)));
   }
 
   /** Continues a large change, or else removes keys of the generations that have ended. */
-  private static Decision<?> sweep(String name, ReadHandle store) {
-    var served = StoredGeneration.served(name, store);
+  private static RequestDecision<?> sweep(String name, ReadHandle store) {
+    var served = StoredBuild.served(name, store);
     return LargeChangeRules.finish(served)
-        .orElseGet(() -> new ProjectionRules(served).generations().sweep());
+        .orElseGet(() -> new ProjectionRules(served).builds().sweep());
   }
 
   @Override
-  public Decision<?> commit(Commit commit) {
+  public RequestDecision<?> commit(Commit commit) {
     var instance = commit.transaction().flatMap(Transaction::instance);
-    var isPaused = instance.filter(generation::isPaused).isPresent();
-    var isFrozen = generation.header().isFrozen() && !commit.offsets().isEmpty();
-    if (isPaused || isFrozen || !generation.is(commit.generation())) {
+    var isPaused = instance.filter(build::isPaused).isPresent();
+    var isFrozen = build.header().isFrozen() && !commit.offsets().isEmpty();
+    if (isPaused || isFrozen || !build.is(commit.buildNumber())) {
       return result(Outcome.INTERRUPTED);
     }
-    var decision = Commits.decide(commit, generation.keys(), generation.view(), generation.store());
+    var decision = CommitRules.decide(commit, build.keys(), build.view(), build.store());
     var isOfOperator = commit.offsets().stream().anyMatch(offset -> offset.run() == 0);
     return isOfOperator ? instances().settingOffsets(commit, decision) : decision;
   }
 
   @Override
-  public Decision<?> claimSlices(ClaimSlices request) {
-    return generation.is(request.generation())
-        ? instances().claim(request.key())
-        : result(Done.done());
+  public RequestDecision<?> claimSlices(ClaimSlices request) {
+    return build.is(request.buildNumber()) ? instances().claim(request.key()) : result(Done.done());
   }
 
   @Override
-  public Decision<?> retireInstance(RetireInstance request) {
-    return generation.is(request.generation())
-        ? new RejectionRules(generation).retiring(request.key(), instances().retire(request))
+  public RequestDecision<?> retireInstance(RetireInstance request) {
+    return build.is(request.buildNumber())
+        ? new RejectionRules(build).retiring(request.key(), instances().retire(request))
         : result(false);
   }
 
   @Override
-  public Decision<?> backfill(Backfill request) {
-    return generation.is(request.generation())
-        ? Commits.decide(
-            request, generation.keys(), generation.view().orElseThrow(), generation.store())
+  public RequestDecision<?> backfill(Backfill request) {
+    return build.is(request.buildNumber())
+        ? CommitRules.decide(request, build.keys(), build.view().orElseThrow(), build.store())
         : result(false);
   }
 
   @Override
-  public Decision<?> orderSkip(OrderSkip request) {
-    return generation.is(request.inGeneration())
-        ? new SkipRules(generation.keys(), generation.store())
-            .order(request.instance(), request.offset())
+  public RequestDecision<?> orderSkip(OrderSkip request) {
+    return build.is(request.inBuild())
+        ? new SkipRules(build.keys(), build.store()).order(request.instance(), request.offset())
         : result(false);
   }
 
   @Override
-  public Decision<?> changeRebuild(ChangeRebuild request) {
-    return generations().decide(request);
+  public RequestDecision<?> changeRebuild(ChangeRebuild request) {
+    return builds().decide(request);
   }
 
   @Override
-  public Decision<?> clear(Clear request) {
-    return generations().clear(request);
+  public RequestDecision<?> clear(Clear request) {
+    return builds().clear(request);
   }
 
   @Override
-  public Decision<?> register(Register request) {
-    return new RegistrationRules(generation).register(request);
+  public RequestDecision<?> register(Register request) {
+    return new RegistrationRules(build).register(request);
   }
 
   @Override
-  public Decision<?> rollBack(RollBack request) {
-    return new RegistrationRules(generation).rollBack(request);
+  public RequestDecision<?> rollBack(RollBack request) {
+    return new RegistrationRules(build).rollBack(request);
   }
 
   @Override
-  public Decision<?> fixStart(FixStart request) {
-    return new GapRules(generation).fixStart(request);
+  public RequestDecision<?> fixStart(FixStart request) {
+    return new GapRules(build).fixStart(request);
   }
 
   @Override
-  public Decision<?> recordRejection(RecordRejection request) {
-    return new RejectionRules(generation).record(request);
+  public RequestDecision<?> recordRejection(RecordRejection request) {
+    return new RejectionRules(build).record(request);
   }
 
   @Override
-  public Decision<?> recordGap(RecordGap request) {
-    return new GapRules(generation).recordGap(request);
+  public RequestDecision<?> recordGap(RecordGap request) {
+    return new GapRules(build).recordGap(request);
   }
 
   @Override
-  public Decision<?> changeConsent(ChangeConsent request) {
-    return new GapRules(generation).changeConsent(request);
+  public RequestDecision<?> changeConsent(ChangeConsent request) {
+    return new GapRules(build).changeConsent(request);
   }
 
   @Override
-  public Decision<?> setPaused(SetPaused request) {
-    return new PauseRules(generation).setPaused(request);
+  public RequestDecision<?> setPaused(SetPaused request) {
+    return new PauseRules(build).setPaused(request);
   }
 
   @Override
-  public Decision<?> importProjection(ImportProjection request) {
-    return new ImportRules(generation).importProjection(request);
+  public RequestDecision<?> importProjection(ImportProjection request) {
+    return new ImportRules(build).importProjection(request);
   }
 
   private InstanceRules instances() {
-    return new InstanceRules(generation.keys(), generation.state(Optional.empty()));
+    return new InstanceRules(build.keys(), build.state(Optional.empty()));
   }
 
-  private Generations generations() {
-    return new Generations(generation.name(), generation.servedHeader(), generation.store());
+  private BuildRules builds() {
+    return new BuildRules(build.name(), build.servedHeader(), build.store());
   }
 
   private static final class Decider implements ProjectionDecider {
     @Override
-    public Decision<?> decide(ProjectionRequest<?> request, ReadHandle handle) {
+    public RequestDecision<?> decide(ProjectionRequest<?> request, ReadHandle handle) {
       if (request instanceof Write<?> write) {
         return ProjectionRules.decide(write, handle);
       } else if (request instanceof Read<?> read) {
         return ProjectionRules.decide(read, handle);
       } else if (request instanceof ListProjections) {
-        return result(StoredGeneration.list(handle));
+        return result(StoredBuild.list(handle));
       } else if (request instanceof ListUnswept) {
-        return result(StoredGeneration.listUnswept(handle));
+        return result(StoredBuild.listUnswept(handle));
       }
       throw new IllegalArgumentException("There is no rule for " + request + ".");
     }
 
     @Override
-    public Decision<?> sweep(String projection, ReadHandle handle) {
+    public RequestDecision<?> sweep(String projection, ReadHandle handle) {
       return ProjectionRules.sweep(projection, handle);
     }
 
     @Override
-    public Holds holds(ReadHandle handle) {
-      return ProjectionHolds.of(StoredGeneration.list(handle));
+    public DeletionHolds holds(ReadHandle handle) {
+      return ProjectionHolds.of(StoredBuild.list(handle));
     }
   }
 }

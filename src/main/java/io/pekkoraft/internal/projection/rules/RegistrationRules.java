@@ -9,7 +9,7 @@ import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.projection.state.ViewState.Table;
 import io.pekkoraft.internal.store.SequenceConflict;
-import io.pekkoraft.internal.store.schema.Decision;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -19,36 +19,36 @@ import org.apache.pekko.Done;
  * Decides whether an instance may start, and records the tables, indexes and version that its
  * release declares for the view. {@link InstanceRules} decides which events the instance reads.
  */
-record RegistrationRules(StoredGeneration generation) {
-  Decision<Registration> register(Register request) {
-    if (!generation.is(request.generation())) {
+record RegistrationRules(StoredBuild build) {
+  RequestDecision<Registration> register(Register request) {
+    if (!build.is(request.buildNumber())) {
       return change -> new Registration(0, change.room()); // Its first commit is refused.
     }
-    if (generation.header().origin() == Origin.OUTDATED) {
+    if (build.header().origin() == Origin.OUTDATED) {
       throw new SequenceConflict(
           "Projection "
-              + generation.name()
+              + build.name()
               + " can't continue, because its source was edited in the export that this store was"
               + " imported from. Run `pekko-raft ctl rebuild "
-              + generation.name()
+              + build.name()
               + "`.");
     }
-    var state = generation.state(Optional.empty());
+    var state = build.state(Optional.empty());
     requireExactView(request, state);
-    var instance = new InstanceRules(generation.keys(), state).register(request);
-    var rejections = new RejectionRules(generation).begin(request.key(), request.sources());
+    var instance = new InstanceRules(build.keys(), state).register(request);
+    var rejections = new RejectionRules(build).begin(request.key(), request.sources());
     var newest = newestWith(request.release());
     var view = withTablesOf(request, state);
     return change -> {
       var registration = new Registration(change.nextOffset(), change.room());
-      if (!generation.header().exists()) {
-        generation.putHeader(generation.servedHeader().withOrigin(Origin.CREATED), change);
+      if (!build.header().exists()) {
+        build.putHeader(build.servedHeader().withOrigin(Origin.CREATED), change);
       }
       instance.applyTo(change);
       rejections.applyTo(change);
       if (request.indexes().isPresent()) {
         var next = withIndexes(view, request.indexes().get(), registration.run());
-        change.put(generation.keys().view(), ProjectionRecords.encode(next.withNewest(newest)));
+        change.put(build.keys().view(), ProjectionRecords.encode(next.withNewest(newest)));
       }
       return registration;
     };
@@ -74,14 +74,14 @@ record RegistrationRules(StoredGeneration generation) {
       } else if (!known.get().keyType().equals(table.keyType())) {
         throw new SequenceConflict(
             (table.name().isEmpty() ? "View " : "Table " + table.name() + " of view ")
-                + generation.name()
+                + build.name()
                 + " has keys of the type "
                 + known.get().keyType()
                 + ", but this release declares "
                 + table.keyType()
                 + ". Declare a new table for the new keys, or run `pekko-raft ctl"
                 + " rebuild "
-                + generation.name()
+                + build.name()
                 + "` when all nodes have this release.");
       }
     }
@@ -90,14 +90,14 @@ record RegistrationRules(StoredGeneration generation) {
 
   /** Refuses a release that the versions of the rows could not keep from doing harm. */
   private Release newestWith(Release own) {
-    var newest = newestIn(generation);
+    var newest = newestIn(build);
     if (own.equals(Release.NONE)) {
       return newest;
     }
     if (own.version() == newest.version() && !own.equals(newest)) {
       throw new SequenceConflict(
           "The rows of view "
-              + generation.name()
+              + build.name()
               + " have other fields or tables than in another release with version "
               + own.version()
               + ", so one release would drop the fields of the other. Declare the view in the"
@@ -105,29 +105,29 @@ record RegistrationRules(StoredGeneration generation) {
               + (own.version() + 1)
               + ").");
     }
-    var served = newestIn(generation.served());
-    if (generation.header().isOfRebuild() && own.version() < served.version()) {
+    var served = newestIn(build.served());
+    if (build.header().isOfRebuild() && own.version() < served.version()) {
       throw new SequenceConflict(
           "The rebuild of view "
-              + generation.name()
+              + build.name()
               + " waits for a release with version "
               + served.version()
               + ", but this node has version "
               + own.version()
               + ". If you have rolled back, run `pekko-raft ctl roll-back "
-              + generation.name()
+              + build.name()
               + "`.");
     }
     return own.version() > newest.version() ? own : newest;
   }
 
-  private static Release newestIn(StoredGeneration generation) {
-    return generation.view().map(ViewState::newest).orElse(Release.NONE);
+  private static Release newestIn(StoredBuild build) {
+    return build.view().map(ViewState::newest).orElse(Release.NONE);
   }
 
-  Decision<Done> rollBack(RollBack request) {
+  RequestDecision<Done> rollBack(RollBack request) {
     var views = new LinkedHashMap<ProjectionKeys, ViewState>();
-    generation.live().forEach(it -> it.view().ifPresent(view -> views.put(it.keys(), view)));
+    build.live().forEach(it -> it.view().ifPresent(view -> views.put(it.keys(), view)));
     views.values().removeIf(view -> view.newest().version() > request.version());
     return change -> {
       views.forEach(
@@ -142,13 +142,13 @@ record RegistrationRules(StoredGeneration generation) {
     // Only an instance with a view takes part in the rebuild of one.
     var remedy =
         " Give the projection another name, or run `pekko-raft ctl rebuild "
-            + generation.name()
+            + build.name()
             + "` when all nodes have this version"
             + (hasView ? "." : ", and then again with --finish.");
     if (hasView ? state.view().isEmpty() && !state.offsets().isEmpty() : state.view().isPresent()) {
       throw new SequenceConflict(
           "Projection "
-              + generation.name()
+              + build.name()
               + " can't continue "
               + (hasView ? "with" : "without")
               + " a view, because the view would lack events before its offsets."

@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.projection.rules;
 
-import io.pekkoraft.internal.projection.state.Gap.Rejection;
-import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionGap.Rejection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordRejection;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.SequenceConflict;
-import io.pekkoraft.internal.store.schema.Decision;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,15 +18,15 @@ import org.apache.pekko.Done;
  * because its events were deleted, the other three still fill their rows. Without these rules, a
  * query would return three quarters of its result, and no error.
  */
-record RejectionRules(StoredGeneration generation) {
+record RejectionRules(StoredBuild build) {
   /** The request may arrive late, when the instance or its successor has begun after all. */
-  Decision<Done> record(RecordRejection request) {
+  RequestDecision<Done> record(RecordRejection request) {
     var rejection = request.rejection();
     var hasBegun =
-        generation.state(Optional.empty()).instances().stream()
+        build.state(Optional.empty()).instances().stream()
             .anyMatch(it -> isLifted(rejection, it.key(), it.sources()));
-    var next = new ArrayList<>(generation.rejections());
-    if (!generation.is(request.inGeneration()) || hasBegun || next.contains(rejection)) {
+    var next = new ArrayList<>(build.rejections());
+    if (!build.is(request.inBuild()) || hasBegun || next.contains(rejection)) {
       return change -> Done.done();
     }
     next.add(rejection);
@@ -34,7 +34,7 @@ record RejectionRules(StoredGeneration generation) {
   }
 
   /** Lifts the rejections that end when an instance records these sources. */
-  Decision<Done> begin(String instance, List<Feed> sources) {
+  RequestDecision<Done> begin(String instance, List<Feed> sources) {
     return lift(it -> isLifted(it, instance, sources));
   }
 
@@ -51,8 +51,8 @@ record RejectionRules(StoredGeneration generation) {
    * Extends the retirement of an instance. The view then does without the instance's tag or entity
    * type. If other instances read other slices of that type, the rejection stays.
    */
-  Decision<Boolean> retiring(String instance, Decision<Boolean> retirement) {
-    var read = Positions.sourcesOf(generation.state(Optional.empty()));
+  RequestDecision<Boolean> retiring(String instance, RequestDecision<Boolean> retirement) {
+    var read = SourcePositions.sourcesOf(build.state(Optional.empty()));
     var lifted =
         lift(it -> it.instance().equals(instance) && !read.contains(it.feed().inAllSlices()));
     return change -> {
@@ -64,18 +64,18 @@ record RejectionRules(StoredGeneration generation) {
     };
   }
 
-  private Decision<Done> lift(Predicate<Rejection> isLifted) {
-    var before = generation.rejections();
+  private RequestDecision<Done> lift(Predicate<Rejection> isLifted) {
+    var before = build.rejections();
     var next = before.stream().filter(isLifted.negate()).toList();
     return next.equals(before) ? change -> Done.done() : store(next);
   }
 
-  private Decision<Done> store(List<Rejection> rejections) {
+  private RequestDecision<Done> store(List<Rejection> rejections) {
     return change -> {
       if (rejections.isEmpty()) {
-        change.delete(generation.keys().rejections());
+        change.delete(build.keys().rejections());
       } else {
-        change.put(generation.keys().rejections(), ProjectionRecords.encodeRejections(rejections));
+        change.put(build.keys().rejections(), ProjectionRecords.encodeRejections(rejections));
       }
       return Done.done();
     };
@@ -84,24 +84,24 @@ record RejectionRules(StoredGeneration generation) {
   /**
    * Fails a reader's request if the view has a rejected instance.
    *
-   * @param inGeneration of the request. Handlers and the deletion of a row name their generation,
-   *     and are not affected
+   * @param inBuild of the request. Handlers and the deletion of a row name their generation, and
+   *     are not affected
    */
-  void requireNoneForReader(long inGeneration) {
+  void requireNoneForReader(long inBuild) {
     var rejections =
-        inGeneration == ProjectionRequests.SERVED ? generation.rejections() : List.<Rejection>of();
+        inBuild == ProjectionRequests.SERVED ? build.rejections() : List.<Rejection>of();
     if (!rejections.isEmpty()) {
       throw new SequenceConflict(
           "View "
-              + generation.name()
+              + build.name()
               + " can't be read, because it has only a part of its rows: its instance "
               + rejections.get(0).instance()
               + " was rejected, since events of its source were deleted. To do without these"
               + " events, run `pekko-raft ctl rebuild "
-              + generation.name()
+              + build.name()
               + " --force`, or wrap the source with RaftProjection.acceptingGap. If the application"
               + " no longer starts that instance, run `pekko-raft ctl retire "
-              + generation.name()
+              + build.name()
               + " "
               + rejections.get(0).instance()
               + "`.");

@@ -1,31 +1,31 @@
 package io.pekkoraft.internal.projection.rules;
 
-import io.pekkoraft.internal.projection.state.Skip;
-import io.pekkoraft.internal.projection.state.Skip.Reason;
-import io.pekkoraft.internal.projection.state.Skips;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SkipRecord.Reason;
+import io.pekkoraft.internal.projection.state.SkipSummary;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
-import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.Keys;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Keeps the list of the envelopes that one generation of a projection has skipped. */
 record SkipRules(ProjectionKeys keys, ReadHandle store) {
-  Skips summary() {
-    return store.get(keys.skips()).map(ProjectionRecords::skips).orElse(Skips.NONE);
+  SkipSummary summary() {
+    return store.get(keys.skips()).map(ProjectionRecords::skips).orElse(SkipSummary.NONE);
   }
 
-  List<Skip> list() {
-    var all = new ArrayList<Skip>();
+  List<SkipRecord> list() {
+    var all = new ArrayList<SkipRecord>();
     var prefix = keys.skipList();
     store.scan(prefix, Keys.endOf(prefix), (key, value) -> all.add(ProjectionRecords.skip(value)));
     return all;
   }
 
   /** Adds the skips of a commit to the batch that has its offsets. */
-  void add(List<Skip> skips, boolean hasView, Mutations.Builder batch) {
+  void add(List<SkipRecord> skips, boolean hasView, Mutations.Builder batch) {
     if (skips.isEmpty()) {
       return;
     }
@@ -51,7 +51,7 @@ record SkipRules(ProjectionKeys keys, ReadHandle store) {
     batch.put(keys.skips(), ProjectionRecords.encode(summary));
   }
 
-  Decision<Boolean> order(String instance, String offset) {
+  RequestDecision<Boolean> order(String instance, String offset) {
     var next = summary().withOrder(instance, Optional.of(offset));
     return change -> {
       change.put(keys.skips(), ProjectionRecords.encode(next));

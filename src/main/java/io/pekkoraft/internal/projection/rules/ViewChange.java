@@ -8,12 +8,12 @@ import io.pekkoraft.internal.store.SizeLimit;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.Blob;
-import io.pekkoraft.internal.store.schema.Decision;
 import io.pekkoraft.internal.store.schema.Keys;
 import io.pekkoraft.internal.store.schema.MissingData;
 import io.pekkoraft.internal.store.schema.MutationBuilder.FollowUp;
 import io.pekkoraft.internal.store.schema.OverlayHandle;
-import io.pekkoraft.internal.store.schema.Staging;
+import io.pekkoraft.internal.store.schema.RequestDecision;
+import io.pekkoraft.internal.store.schema.StagedKeys;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.Done;
@@ -27,7 +27,7 @@ import org.apache.pekko.Done;
  *
  * <ol>
  *   <li>Its mutations are <em>staged</em> as the pieces of a blob. After a crash, the next writer
- *       deletes them like those of any unfinished write: see {@link Staging}.
+ *       deletes them like those of any unfinished write: see {@link StagedKeys}.
  *   <li>One put of the view's state names the blob. From then on the change is committed.
  *   <li>Further writes each <em>apply</em> some pieces, and delete them. The last piece has the
  *       offsets, and the state that no longer names the blob.
@@ -82,7 +82,7 @@ final class ViewChange {
    * @param offsets the changes of offsets and skips
    * @param afterCommit how the writer gets to the third step of a large change
    */
-  Decision<Boolean> finish(
+  RequestDecision<Boolean> finish(
       Mutations offsets,
       ViewState before,
       ViewState after,
@@ -134,7 +134,7 @@ final class ViewChange {
   }
 
   /** Applies the next pieces of an unfinished change. The request is then decided again. */
-  static Decision<Done> applySome(ProjectionKeys keys, LargeChange large, ReadHandle store) {
+  static RequestDecision<Done> applySome(ProjectionKeys keys, LargeChange large, ReadHandle store) {
     var steps = new ArrayList<Mutations>();
     var pieceKeys = blobOf(keys, large).pieceKeys();
     store.scan(

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.projection.rules;
 
-import io.pekkoraft.internal.projection.state.Omissions;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.SourceStarts;
+import io.pekkoraft.internal.projection.state.UnprocessedEvents;
 import io.pekkoraft.internal.projection.state.WaitGoal;
 import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
@@ -36,22 +36,22 @@ final class WaitRules {
   private record Behind(Position part, long neededTo) {}
 
   private final AwaitView request;
-  private final StoredGeneration generation;
+  private final StoredBuild build;
   private final GroupReads source;
   private final long asOf;
   private final ProjectionState state;
   private final WaitGoal goal;
 
-  private WaitRules(AwaitView request, StoredGeneration generation) {
+  private WaitRules(AwaitView request, StoredBuild build) {
     this.request = request;
-    this.generation = generation;
-    this.source = new GroupReads(generation.store());
-    this.asOf = WriterHandover.lastOffset(generation.store());
-    this.state = generation.state(Optional.empty());
+    this.build = build;
+    this.source = new GroupReads(build.store());
+    this.asOf = WriterHandover.lastOffset(build.store());
+    this.state = build.state(Optional.empty());
     this.goal = request.isOnlyGroup() ? withOffset(request.goal()) : request.goal();
   }
 
-  static WaitReply answer(AwaitView request, StoredGeneration served) {
+  static WaitReply answer(AwaitView request, StoredBuild served) {
     return new WaitRules(request, served).answer();
   }
 
@@ -69,7 +69,7 @@ final class WaitRules {
     if (goal instanceof WaitGoal.Event event && !event.wasWritten()) {
       return WaitReply.undecided(goal, state, /* hasSkipped= */ false);
     }
-    var positions = Positions.of(state);
+    var positions = SourcePositions.of(state);
     var unread = goal.unreadSource(positions);
     if (unread.isPresent()) {
       return WaitGoal.hasForeignSource(state)
@@ -124,7 +124,7 @@ final class WaitRules {
   }
 
   private boolean mayBeIncomplete() {
-    return Omissions.ofAnyEntity(state).isPresent()
+    return UnprocessedEvents.ofAnyEntity(state).isPresent()
         || state.gap().acceptedTo() > 0
         || goal instanceof WaitGoal.Event event
             && (event.wasGone() || !event.givenUpParts(state).isEmpty());
@@ -134,8 +134,7 @@ final class WaitRules {
   private boolean hasSkipped() {
     return goal instanceof WaitGoal.Event event
         && state.skips().count() > 0
-        && new SkipRules(generation.keys(), generation.store())
-            .list().stream().anyMatch(event::mayLack);
+        && new SkipRules(build.keys(), build.store()).list().stream().anyMatch(event::mayLack);
   }
 
   private Obstacle notStarted(String source, List<Position> positions) {
@@ -151,7 +150,7 @@ final class WaitRules {
   }
 
   private Obstacle obstacleOf(Behind behind) {
-    var served = state.header().generation();
+    var served = state.header().buildNumber();
     var awaited =
         behind.part().instance().map(key -> new InstanceOffset(served, key, behind.neededTo()));
     return new Obstacle(describe(behind.part(), behind.neededTo()), asOf, awaited);

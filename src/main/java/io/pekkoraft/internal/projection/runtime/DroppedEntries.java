@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.projection.runtime;
 
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.view.LocalInstances;
 import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.plugin.PluginStore;
@@ -67,7 +67,7 @@ final class DroppedEntries {
   /** The source has no envelope up to this offset. */
   private record AllDropped(long end) implements Message {}
 
-  private final Run<?, ?> run;
+  private final ProjectionRun<?, ?> run;
   private final PluginStore store;
   private final ActorRef<Message> actor;
 
@@ -75,7 +75,7 @@ final class DroppedEntries {
   private final AtomicReference<CompletableFuture<?>> saved =
       new AtomicReference<>(CompletableFuture.completedFuture(Done.done()));
 
-  DroppedEntries(Run<?, ?> run) {
+  DroppedEntries(ProjectionRun<?, ?> run) {
     this.run = run;
     this.store = PluginStore.get(run.system);
     // It reads offsets with the application's serializer, and opens the application's source.
@@ -181,7 +181,7 @@ final class DroppedEntries {
                   run.executor)
               .exceptionallyCompose(
                   failure ->
-                      FeedReader.isOutage(Causes.unwrapped(failure))
+                      FeedReader.isOutage(ExceptionCauses.unwrapped(failure))
                           ? CompletableFuture.completedStage(Simple.STORE_SILENT)
                           : CompletableFuture.failedStage(failure)));
       return inAnyPhase(
@@ -204,7 +204,7 @@ final class DroppedEntries {
         saving.complete(Done.done());
         return afterCheck(checkedTo);
       }
-      run.saveOffset(Offset.sequence(end)).whenComplete(Ask.completing(saving));
+      run.saveOffset(Offset.sequence(end)).whenComplete(LocalAsk.completing(saving));
       tellSelf(saving.thenApply(done -> Simple.SAVED));
       return inAnyPhase(
           Behaviors.receive(Message.class)
@@ -244,7 +244,7 @@ final class DroppedEntries {
       if (idlePolls % POLLS_PER_SEARCH == 1 && !hasArrived(Long.MAX_VALUE)) {
         var own = Optional.of(run.id.key());
         var positions =
-            Positions.of(state).stream().filter(it -> it.instance().equals(own)).toList();
+            SourcePositions.of(state).stream().filter(it -> it.instance().equals(own)).toList();
         if (!positions.isEmpty()) {
           store
               .client()

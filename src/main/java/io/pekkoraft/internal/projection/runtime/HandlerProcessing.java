@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.projection.runtime;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.projection.runtime.SourceOrder.Guarantee;
 import io.pekkoraft.internal.projection.view.LocalInstances;
@@ -33,7 +33,7 @@ import scala.Function0;
  *
  * @param <A> what the handler takes: an envelope, or a group of them
  */
-public final class HandlerProcessing<E, A> extends Processing<E> {
+public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
   /** When the offset is stored. */
   public enum Mode {
     AT_LEAST_ONCE,
@@ -53,7 +53,7 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
     this.factory = factory;
   }
 
-  public static <E> Processing<E> ofSingle(Mode mode, Function0<Handler<E>> factory) {
+  public static <E> ProcessingStrategy<E> ofSingle(Mode mode, Function0<Handler<E>> factory) {
     return new HandlerProcessing<E, E>(mode, factory, envelopes -> envelopes.get(0));
   }
 
@@ -68,19 +68,19 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
   }
 
   @Override
-  Started<E> create(Run<?, E> run, boolean isStepwise) {
+  Started<E> create(ProjectionRun<?, E> run, boolean isStepwise) {
     return new Calls(run, factory.apply());
   }
 
   private final class Calls implements Started<E> {
-    final Run<?, E> run;
+    final ProjectionRun<?, E> run;
     final Handler<A> handler;
-    final Recovery<E> recovery;
+    final HandlerRecovery<E> recovery;
 
-    Calls(Run<?, E> run, Handler<A> handler) {
+    Calls(ProjectionRun<?, E> run, Handler<A> handler) {
       this.run = run;
       this.handler = handler;
-      this.recovery = new Recovery<>(run, mayRepeat());
+      this.recovery = new HandlerRecovery<>(run, mayRepeat());
     }
 
     @Override
@@ -111,8 +111,8 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
     }
 
     @Override
-    public Flow<Received<E>, Done, NotUsed> flow() {
-      var envelopes = Flow.<Received<E>>create();
+    public Flow<ReceivedEnvelope<E>, Done, NotUsed> flow() {
+      var envelopes = Flow.<ReceivedEnvelope<E>>create();
       return switch (mode) {
         case AT_LEAST_ONCE ->
             envelopes
@@ -121,14 +121,14 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
         case AT_MOST_ONCE -> envelopes.mapAsync(1, one -> run.awaited(processAtMostOnce(one)));
         case GROUPED ->
             envelopes
-                .via(run.options.groups(run.system).<Received<E>>flow(any -> false))
+                .via(run.options.groups(run.system).<ReceivedEnvelope<E>>flow(any -> false))
                 .mapAsync(
                     1,
                     group -> run.awaited(processGroup(group, run.skips.isOrdered(group.get(0)))));
       };
     }
 
-    CompletionStage<Done> process(Received<E> one) {
+    CompletionStage<Done> process(ReceivedEnvelope<E> one) {
       return recovery
           .apply(one, () -> call(List.of(one)))
           .thenApply(
@@ -139,7 +139,7 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
     }
 
     /** The offset is stored before the call, so a skip needs a second commit. */
-    CompletionStage<Done> processAtMostOnce(Received<E> one) {
+    CompletionStage<Done> processAtMostOnce(ReceivedEnvelope<E> one) {
       return run.saveAfter(List.of(one))
           .thenCompose(done -> process(one))
           .thenCompose(
@@ -156,7 +156,7 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
      * @param isSearch whether an operator wants to skip the group's first envelope. The halves are
      *     then tried under any strategy, and the run fails if another envelope is at fault
      */
-    CompletionStage<Done> processGroup(List<Received<E>> group, boolean isSearch) {
+    CompletionStage<Done> processGroup(List<ReceivedEnvelope<E>> group, boolean isSearch) {
       if (group.size() == 1) {
         return process(group.get(0)).thenCompose(done -> run.saveAfter(group));
       }
@@ -176,15 +176,15 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
           });
     }
 
-    void processed(List<Received<E>> group) {
+    void processed(List<ReceivedEnvelope<E>> group) {
       group.forEach(it -> run.tell(observer -> observer.afterProcess(run.id, it.envelope())));
     }
 
-    CompletionStage<Optional<Throwable>> call(List<Received<E>> group) {
-      var argument = argumentOf.apply(group.stream().map(Received::envelope).toList());
+    CompletionStage<Optional<Throwable>> call(List<ReceivedEnvelope<E>> group) {
+      var argument = argumentOf.apply(group.stream().map(ReceivedEnvelope::envelope).toList());
       return CompletableFuture.completedFuture(argument)
           .thenCompose(it -> PayloadCodec.toJava(handler.process(it)))
-          .handle((done, failure) -> Optional.ofNullable(Causes.unwrapped(failure)));
+          .handle((done, failure) -> Optional.ofNullable(ExceptionCauses.unwrapped(failure)));
     }
   }
 }

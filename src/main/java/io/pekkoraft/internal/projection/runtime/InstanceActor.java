@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
@@ -9,8 +9,8 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.view.InstanceRun.Interrupted;
 import io.pekkoraft.internal.projection.view.LocalInstances;
+import io.pekkoraft.internal.projection.view.RebuildSwitchover;
 import io.pekkoraft.internal.projection.view.StoredProjection;
-import io.pekkoraft.internal.projection.view.Switchover;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life cycle of one instance of a projection. It keeps a {@link Run} going until Pekko's {@code
- * ProjectionBehavior} stops it. Each phase is a behavior:
+ * The life cycle of one instance of a projection. It keeps a {@link ProjectionRun} going until
+ * Pekko's {@code ProjectionBehavior} stops it. Each phase is a behavior:
  *
  * <pre>
  * phase       what it waits for                          and then
@@ -49,10 +49,11 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>An <em>order</em> is an operator's change of the stored state, such as a pause or a rebuild
- * ({@link Orders}). The actor looks for one once a second. A paused instance is in the phase {@code
- * running}, with a run that reads nothing, as in Pekko's own projections.
+ * ({@link InstanceDirectives}). The actor looks for one once a second. A paused instance is in the
+ * phase {@code running}, with a run that reads nothing, as in Pekko's own projections.
  *
- * <p>An instance of a view has two actors. Each sees only the generation of its {@link Lane}.
+ * <p>An instance of a view has two actors. Each sees only the generation of its {@link
+ * BuildSelector}.
  *
  * <p>A run begins only when the one before has ended, so two handlers of an instance never overlap.
  * The actor calls none of the application's code, so it goes on while a handler blocks.
@@ -81,7 +82,7 @@ final class InstanceActor<O, E> {
 
   private record Polled(ProjectionState state, boolean hasLostWrites) implements Message {}
 
-  private record Reported(Progress.Event event) implements Message {}
+  private record Reported(InstanceProgress.Event event) implements Message {}
 
   /**
    * @param failure null if the source has completed, or the run was stopped
@@ -100,11 +101,11 @@ final class InstanceActor<O, E> {
   private final StoreProjection<O, E> projection;
   private final ProjectionId id;
   private final StoredProjection stored;
-  private final Lane lane;
+  private final BuildSelector lane;
   private final RestartSettings restarts;
   private final LocalInstances.Listing listing;
   private final CompletableFuture<Done> stopped;
-  private final Progress progress;
+  private final InstanceProgress progress;
 
   /** The first state that the instance has read. Null until the store has answered. */
   private @Nullable ProjectionState first;
@@ -119,7 +120,10 @@ final class InstanceActor<O, E> {
   private CompletableFuture<Done> runEnd = CompletableFuture.completedFuture(Done.done());
 
   static <O, E> Handle spawn(
-      ActorSystem<?> system, StoreProjection<O, E> projection, StoredProjection stored, Lane lane) {
+      ActorSystem<?> system,
+      StoreProjection<O, E> projection,
+      StoredProjection stored,
+      BuildSelector lane) {
     var restarts = projection.options.restarts(system); // Invalid settings fail the caller.
     var listing = LocalInstances.get(system).newListing();
     var stopped = new CompletableFuture<Done>();
@@ -154,7 +158,7 @@ final class InstanceActor<O, E> {
       TimerScheduler<Message> timers,
       StoreProjection<O, E> projection,
       StoredProjection stored,
-      Lane lane,
+      BuildSelector lane,
       RestartSettings restarts,
       LocalInstances.Listing listing,
       CompletableFuture<Done> stopped) {
@@ -168,7 +172,7 @@ final class InstanceActor<O, E> {
     this.restarts = restarts;
     this.listing = listing;
     this.stopped = stopped;
-    this.progress = new Progress(id, ClusterClock.get(system));
+    this.progress = new InstanceProgress(id, ClusterClock.get(system));
     listing.publish(progress.report(false, Optional.empty()));
     schedulePoll();
   }
@@ -181,7 +185,9 @@ final class InstanceActor<O, E> {
     context.pipeToSelf(
         stored.state(Optional.of(id.key())).thenApply(lane::select),
         (state, failure) ->
-            failure == null ? new StateRead(state) : new ReadFailed(Causes.unwrapped(failure)));
+            failure == null
+                ? new StateRead(state)
+                : new ReadFailed(ExceptionCauses.unwrapped(failure)));
     return withoutRun(polled -> Behaviors.same())
         .onMessage(StateRead.class, read -> beginIn(read.state()))
         .onMessage(ReadFailed.class, read -> failedToStart(read.cause()))
@@ -191,15 +197,17 @@ final class InstanceActor<O, E> {
   private Behavior<Message> beginIn(ProjectionState state) {
     remember(state);
     progress.runBegins(state);
-    var reason = Orders.reasonToWait(first, state, id.key(), lane);
+    var reason = InstanceDirectives.reasonToWait(first, state, id.key(), lane);
     if (reason.isPresent()) {
       return waiting(reason.get());
     }
     Invariant.check(runEnd.isDone(), "a run must begin only when the one before has ended");
     var self = context.getSelf();
-    var run = new Run<>(system, projection, stored, state, event -> self.tell(new Reported(event)));
+    var run =
+        new ProjectionRun<>(
+            system, projection, stored, state, event -> self.tell(new Reported(event)));
     runEnd = run.start().toCompletableFuture();
-    context.pipeToSelf(runEnd, (done, failure) -> new RunEnded(Causes.unwrapped(failure)));
+    context.pipeToSelf(runEnd, (done, failure) -> new RunEnded(ExceptionCauses.unwrapped(failure)));
     publish(run);
     return running(run, CompletableFuture.completedFuture(Done.done()));
   }
@@ -210,7 +218,7 @@ final class InstanceActor<O, E> {
    * @param upkeep what the run does beside that, such as filling an index. It gets no further state
    *     until that is done
    */
-  private Behavior<Message> running(Run<O, E> run, CompletableFuture<?> upkeep) {
+  private Behavior<Message> running(ProjectionRun<O, E> run, CompletableFuture<?> upkeep) {
     return withRun(
             run,
             polled -> {
@@ -226,7 +234,7 @@ final class InstanceActor<O, E> {
         .build();
   }
 
-  private Behavior<Message> afterRun(Run<O, E> run, @Nullable Throwable failure) {
+  private Behavior<Message> afterRun(ProjectionRun<O, E> run, @Nullable Throwable failure) {
     if (failure == null) {
       LOG.info("{} has ended, because its source has completed.", id);
       progress.forgetFailures();
@@ -240,7 +248,7 @@ final class InstanceActor<O, E> {
   }
 
   /** An order has arrived. The run stores its offset and stops, and the next follows at once. */
-  private Behavior<Message> restarting(Run<O, E> run) {
+  private Behavior<Message> restarting(ProjectionRun<O, E> run) {
     run.stop();
     return withRun(run, polled -> Behaviors.same())
         .onMessage(RunEnded.class, end -> startingAfresh())
@@ -263,8 +271,8 @@ final class InstanceActor<O, E> {
   }
 
   /** The projection has no use for this instance, for as long as the reason lasts. */
-  private Behavior<Message> waiting(Orders.Wait reason) {
-    if (reason == Orders.Wait.DROPPED) {
+  private Behavior<Message> waiting(InstanceDirectives.Wait reason) {
+    if (reason == InstanceDirectives.Wait.DROPPED) {
       LOG.warn("{} {}", id, reason.explanation);
     } else {
       LOG.debug("{} {}", id, reason.explanation);
@@ -275,7 +283,7 @@ final class InstanceActor<O, E> {
   }
 
   /** The run stores its offset and stops, and then the actor does. */
-  private Behavior<Message> stopping(Run<O, E> run) {
+  private Behavior<Message> stopping(ProjectionRun<O, E> run) {
     run.stop();
     return withRun(run, polled -> Behaviors.same())
         .onMessage(RunEnded.class, end -> Behaviors.stopped())
@@ -285,7 +293,7 @@ final class InstanceActor<O, E> {
   // What the phases have in common
 
   private BehaviorBuilder<Message> withRun(
-      Run<O, E> run, Function<Polled, Behavior<Message>> onPolled) {
+      ProjectionRun<O, E> run, Function<Polled, Behavior<Message>> onPolled) {
     return polling(
             polled -> {
               publish(run);
@@ -319,7 +327,7 @@ final class InstanceActor<O, E> {
     return Behaviors.same();
   }
 
-  private void publish(Run<O, E> run) {
+  private void publish(ProjectionRun<O, E> run) {
     listing.publish(progress.report(false, run.intake.pendingSince()));
   }
 
@@ -346,7 +354,7 @@ final class InstanceActor<O, E> {
   private void attemptSwitch(ProjectionState state) {
     if (state.header().isOfRebuild() && switchover.isDone()) {
       switchover =
-          Switchover.of(system, stored, state.header().generation())
+          RebuildSwitchover.of(system, stored, state.header().buildNumber())
               .attempt(id.key())
               .toCompletableFuture();
     }
@@ -367,7 +375,7 @@ final class InstanceActor<O, E> {
     var begun = begunIn;
     var offsets = progress.offsets();
     Predicate<ProjectionState> lacksWrites =
-        state -> begun != null && Orders.lacksWrites(begun, offsets, state, id.key());
+        state -> begun != null && InstanceDirectives.lacksWrites(begun, offsets, state, id.key());
     context.pipeToSelf(
         stored
             .read(new ReadProjection(id.name(), key, /* mayBeStale= */ true))
@@ -396,12 +404,12 @@ final class InstanceActor<O, E> {
 
   private boolean requiresRestart(Polled polled) {
     return polled.hasLostWrites()
-        || Orders.requireRestart(begunIn, polled.state(), id.key())
+        || InstanceDirectives.requireRestart(begunIn, polled.state(), id.key())
         || hasReasonToWait(polled);
   }
 
   private boolean hasReasonToWait(Polled polled) {
-    return Orders.reasonToWait(first, polled.state(), id.key(), lane).isPresent();
+    return InstanceDirectives.reasonToWait(first, polled.state(), id.key(), lane).isPresent();
   }
 
   private Behavior<Message> startIfOrdered(Polled polled) {
@@ -424,7 +432,7 @@ final class InstanceActor<O, E> {
 
   private Behavior<Message> failed(Throwable cause) {
     var failedRuns = progress.runFailed(cause);
-    if (cause instanceof Processing.Misconfigured) {
+    if (cause instanceof ProcessingStrategy.Misconfigured) {
       LOG.error("{} can't start. {}", id, cause.getMessage());
       return ended();
     } else if (restarts.maxRestarts() >= 0 && failedRuns > restarts.maxRestarts()) {

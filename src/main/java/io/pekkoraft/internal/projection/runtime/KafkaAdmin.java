@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.projection.runtime;
 
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
@@ -34,7 +34,7 @@ final class KafkaAdmin {
     this.loader = settings.getClass().getClassLoader();
     this.api = ask(() -> type("clients.admin.Admin"));
     var enriched = (scala.concurrent.Future<?>) ask(() -> get(settings, "enriched"));
-    var complete = Stages.await(PayloadCodec.toJava(enriched));
+    var complete = CompletionStages.await(PayloadCodec.toJava(enriched));
     var properties =
         new HashMap<Object, Object>((Map<?, ?>) ask(() -> get(complete, "getProperties")));
     properties.put("request.timeout.ms", TIMEOUT_MILLIS);

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Invariant;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
@@ -83,7 +83,11 @@ final class KnownOffsets {
    *     another instance without restarting either
    */
   KnownOffsets(PluginStore store, String key, boolean isExact) {
-    this(it -> Stages.await(store.encode(it)), it -> Stages.await(store.decode(it)), key, isExact);
+    this(
+        it -> CompletionStages.await(store.encode(it)),
+        it -> CompletionStages.await(store.decode(it)),
+        key,
+        isExact);
   }
 
   KnownOffsets(

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.projection.runtime;
 
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.reader.FeedQuery;
@@ -56,7 +56,7 @@ final class RecordedSources {
    */
   void record() {
     var next = new CompletableFuture<List<Feed>>();
-    latest.getAndSet(next).thenCompose(this::extend).whenComplete(Ask.completing(next));
+    latest.getAndSet(next).thenCompose(this::extend).whenComplete(LocalAsk.completing(next));
   }
 
   private CompletionStage<List<Feed>> extend(List<Feed> known) {

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.projection.runtime;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.projection.view.RowFault;
 import java.time.Duration;
 import org.apache.pekko.projection.HandlerRecoveryStrategy;
@@ -54,7 +54,7 @@ record RecoveryRule(int retries, Duration delay, boolean skips) {
 
   /** A fault that is not the envelope's would take all following envelopes along. */
   boolean skipsAfter(Throwable failure) {
-    return skips && Causes.of(failure).stream().noneMatch(RecoveryRule::isFaultOfOthers);
+    return skips && ExceptionCauses.of(failure).stream().noneMatch(RecoveryRule::isFaultOfOthers);
   }
 
   /** A handler may itself call the store or a Raft group, for example to read a view. */

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.projection.state.Skip;
-import io.pekkoraft.internal.projection.state.Skip.Reason;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SkipRecord.Reason;
 import io.pekkoraft.internal.projection.view.OffsetInspector;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import java.util.HashSet;
@@ -27,16 +27,16 @@ import org.slf4j.LoggerFactory;
 final class RunSkips {
   private static final Logger LOG = LoggerFactory.getLogger(RunSkips.class);
 
-  private record AtOffset(Object offset, Skip skip) {}
+  private record AtOffset(Object offset, SkipRecord skip) {}
 
   private final ProjectionId id;
   private final Optional<String> order;
   private final ClusterClock clock;
-  private final Consumer<Progress.Event> events;
+  private final Consumer<InstanceProgress.Event> events;
   private final Queue<AtOffset> withOffset = new ConcurrentLinkedQueue<>();
 
   /** By their offsets. They have no envelope, so any later offset passes them. */
-  private final Map<Long, Skip> unreadable = new ConcurrentSkipListMap<>();
+  private final Map<Long, SkipRecord> unreadable = new ConcurrentSkipListMap<>();
 
   /**
    * @param order the offset of the envelope that an operator lets the instance skip
@@ -45,14 +45,14 @@ final class RunSkips {
       ProjectionId id,
       Optional<String> order,
       ClusterClock clock,
-      Consumer<Progress.Event> events) {
+      Consumer<InstanceProgress.Event> events) {
     this.id = id;
     this.order = order;
     this.clock = clock;
     this.events = events;
   }
 
-  boolean isOrdered(Received<?> envelope) {
+  boolean isOrdered(ReceivedEnvelope<?> envelope) {
     return order.isPresent() && order.get().equals(envelope.reference());
   }
 
@@ -61,24 +61,28 @@ final class RunSkips {
     return withOffset.stream().anyMatch(it -> it.skip().reason() == Reason.OPERATOR);
   }
 
-  Skip skipOf(String reference, Reason reason, Throwable cause) {
-    return new Skip(id.key(), reference, reason, cause.getClass().getName(), clock.read().millis());
+  SkipRecord skipOf(String reference, Reason reason, Throwable cause) {
+    return new SkipRecord(
+        id.key(), reference, reason, cause.getClass().getName(), clock.read().millis());
   }
 
   /** The envelope is skipped. The caller goes on to store its offset. */
-  void add(Received<?> envelope, Skip skip) {
+  void add(ReceivedEnvelope<?> envelope, SkipRecord skip) {
     log(envelope.place(), skip);
     withOffset.add(
-        new AtOffset(envelope.offset(), skip.withEvent(envelope.entry().map(Skip.Event::of))));
+        new AtOffset(
+            envelope.offset(), skip.withEvent(envelope.entry().map(SkipRecord.Event::of))));
   }
 
   /** Envelopes that can't be committed apart are skipped together. They may be of two events. */
-  void addEach(List<? extends Received<?>> envelopes, Skip skip) {
+  void addEach(List<? extends ReceivedEnvelope<?>> envelopes, SkipRecord skip) {
     var references = new HashSet<String>();
     for (var envelope : envelopes) {
       var reference = envelope.reference();
       if (references.add(reference)) {
-        add(envelope, new Skip(skip.instance(), reference, skip.reason(), skip.cause(), skip.at()));
+        add(
+            envelope,
+            new SkipRecord(skip.instance(), reference, skip.reason(), skip.cause(), skip.at()));
       }
     }
   }
@@ -86,33 +90,33 @@ final class RunSkips {
   /** The instance begins behind an offset. The caller goes on to store it. */
   void addMove(Object offset) {
     var text = OffsetInspector.textOf(offset, /* showsData= */ true);
-    var move = new Skip(id.key(), text, Reason.MOVED, "", clock.read().millis());
+    var move = new SkipRecord(id.key(), text, Reason.MOVED, "", clock.read().millis());
     withOffset.add(new AtOffset(offset, move));
   }
 
-  boolean has(Received<?> envelope) {
+  boolean has(ReceivedEnvelope<?> envelope) {
     return withOffset.stream().anyMatch(it -> it.offset().equals(envelope.offset()));
   }
 
   /** See {@link io.pekkoraft.internal.store.plugin.query.QueryObserver#skipsUnreadable}. */
   boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {
     var reference = Long.toString(entry.offset());
-    var place = Received.placeOf(reference, Optional.of(entry));
+    var place = ReceivedEnvelope.placeOf(reference, Optional.of(entry));
     var isOrdered = order.equals(Optional.of(reference));
     if (!isOrdered && !isListed) {
-      events.accept(new Progress.EnvelopeFailed(failure, place, reference, true));
+      events.accept(new InstanceProgress.EnvelopeFailed(failure, place, reference, true));
       return false;
     }
     var skip =
         skipOf(reference, isOrdered ? Reason.OPERATOR : Reason.SETTING, failure.getCause())
-            .withEvent(Optional.of(Skip.Event.of(entry)));
+            .withEvent(Optional.of(SkipRecord.Event.of(entry)));
     if (unreadable.putIfAbsent(entry.offset(), skip) == null) {
       log(place, skip);
     }
     return true;
   }
 
-  private void log(String place, Skip skip) {
+  private void log(String place, SkipRecord skip) {
     LOG.warn(
         "{} skips the envelope at {}, as its {} says.",
         id,
@@ -125,7 +129,7 @@ final class RunSkips {
   }
 
   /** The skips that belong into the commit of these offsets. */
-  List<Skip> passedBy(List<Object> offsets) {
+  List<SkipRecord> passedBy(List<Object> offsets) {
     if (withOffset.isEmpty() && unreadable.isEmpty()) {
       return List.of();
     }
@@ -144,7 +148,7 @@ final class RunSkips {
         .toList();
   }
 
-  void stored(List<Skip> skips) {
+  void stored(List<SkipRecord> skips) {
     withOffset.removeIf(it -> skips.contains(it.skip()));
     unreadable.values().removeAll(skips);
   }

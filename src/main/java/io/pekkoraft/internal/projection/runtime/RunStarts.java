@@ -2,9 +2,9 @@ package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.SourceStarts;
-import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.view.GapDetector;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.reader.Readers;
+import io.pekkoraft.internal.store.reader.NodeReaders;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -17,20 +17,20 @@ import java.util.stream.Collectors;
  * has to ask the store. Thread-safe.
  */
 final class RunStarts {
-  private final Gaps.Beginning beginning;
-  private final Gaps gaps;
+  private final GapDetector.Beginning beginning;
+  private final GapDetector gaps;
   private final RecordedSources sources;
-  private final Readers readers;
+  private final NodeReaders readers;
 
   /** By source. A start never changes once it is fixed. */
   private final Map<Feed, Long> known = new ConcurrentHashMap<>();
 
   RunStarts(
       ProjectionState begunIn,
-      Gaps.Beginning beginning,
-      Gaps gaps,
+      GapDetector.Beginning beginning,
+      GapDetector gaps,
       RecordedSources sources,
-      Readers readers) {
+      NodeReaders readers) {
     this.beginning = beginning;
     this.gaps = gaps;
     this.sources = sources;

@@ -7,8 +7,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a {@link Run}, and all of its transitions. The state has two independent parts,
- * because a run can be told to stop at any point of its start, and then still completes the start.
+ * The state of a {@link ProjectionRun}, and all of its transitions. The state has two independent
+ * parts, because a run can be told to stop at any point of its start, and then still completes the
+ * start.
  *
  * <pre>
  * Phase                   transition          next
@@ -70,7 +71,7 @@ final class RunState<E> {
   private volatile @Nullable InstanceRun instance;
 
   /** Null before the phase {@code STARTING_HANDLER}. */
-  private volatile Processing.@Nullable Started<E> handler;
+  private volatile ProcessingStrategy.@Nullable Started<E> handler;
 
   private final AtomicReference<Outcome> outcome =
       new AtomicReference<>(new Outcome(Ending.NONE, Optional.empty()));
@@ -82,7 +83,7 @@ final class RunState<E> {
     advance(Phase.REGISTERING, Phase.STORING_INITIAL_OFFSET);
   }
 
-  void handlerCreated(Processing.Started<E> created) {
+  void handlerCreated(ProcessingStrategy.Started<E> created) {
     handler = created;
     advance(Phase.STORING_INITIAL_OFFSET, Phase.STARTING_HANDLER);
   }
@@ -120,7 +121,7 @@ final class RunState<E> {
   }
 
   /** Empty before the phase {@code STARTING_HANDLER}. */
-  Optional<Processing.Started<E>> handler() {
+  Optional<ProcessingStrategy.Started<E>> handler() {
     return Optional.ofNullable(handler);
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.view.OffsetInspector;
@@ -40,7 +40,10 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
   private final StoredProjection stored;
   private final ExecutionContextExecutor executor;
 
-  /** One for each {@link Lane}, so that a view can be rebuilt while its old rows stay current. */
+  /**
+   * One for each {@link BuildSelector}, so that a view can be rebuilt while its old rows stay
+   * current.
+   */
   private final List<InstanceActor.Handle> actors;
 
   RunningInstance(
@@ -53,14 +56,14 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
     this.stored = stored;
     this.executor = RaftDispatchers.clients(system);
     this.actors =
-        Lane.of(projection.processing).stream()
+        BuildSelector.of(projection.processing).stream()
             .map(lane -> InstanceActor.spawn(system, projection, stored, lane))
             .toList();
   }
 
   @Override
   public Future<Done> stop() {
-    var stopped = Stages.all(actors.stream().map(InstanceActor.Handle::stop).toList());
+    var stopped = CompletionStages.all(actors.stream().map(InstanceActor.Handle::stop).toList());
     return PluginStore.toScala(stopped.thenApply(all -> Done.done()));
   }
 
@@ -95,9 +98,9 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
     if (offset.isDefined() && offset.get() instanceof Sequence number && move.readsThisStore()) {
       return move.toOffset(number.value());
     }
-    var generation = state.header().generation();
+    var buildNumber = state.header().buildNumber();
     return stored
-        .write(new Register(id.name(), generation, id.key(), Optional.empty(), List.of()))
+        .write(new Register(id.name(), buildNumber, id.key(), Optional.empty(), List.of()))
         .thenCompose(registration -> stored.state(key))
         .thenApplyAsync(this::offsetsIn, executor)
         .thenComposeAsync(

@@ -84,7 +84,7 @@ final class SourceOrder {
 
   // Null before the first envelope.
   private @Nullable Object firstOffset;
-  private @Nullable Received<?> previous;
+  private @Nullable ReceivedEnvelope<?> previous;
 
   /** Oldest first. */
   private final Set<Object> latestOffsets = new LinkedHashSet<>();
@@ -129,7 +129,7 @@ final class SourceOrder {
    *
    * @throws Violation if the envelope must not reach the handler
    */
-  synchronized void verify(Received<?> next) {
+  synchronized void verify(ReceivedEnvelope<?> next) {
     var offset = next.offset();
     requireNoQueryBehind(offset);
     var last = previous == null ? start : previous.offset();
@@ -161,7 +161,7 @@ final class SourceOrder {
     }
   }
 
-  private void verifySameOffset(Received<?> next) {
+  private void verifySameOffset(ReceivedEnvelope<?> next) {
     // A query of this store marks the parts of an event that it delivers again after a restart.
     if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {
       return;
@@ -224,7 +224,7 @@ final class SourceOrder {
     return new Violation(problem, committing != null && !isBefore(committing, offset));
   }
 
-  private void remember(Received<?> next) {
+  private void remember(ReceivedEnvelope<?> next) {
     previous = next;
     if (firstOffset == null) {
       firstOffset = next.offset();
@@ -240,7 +240,7 @@ final class SourceOrder {
    *
    * @throws Violation if the flow has reordered or duplicated elements
    */
-  synchronized void verifyOutOfFlow(Received<?> next) {
+  synchronized void verifyOutOfFlow(ReceivedEnvelope<?> next) {
     if (next.ordinal() <= lastOutOfFlow) {
       throw outOfOrder(
           next.offset(),

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.FeedPage.Entry;
-import io.pekkoraft.internal.store.plugin.query.Feeds;
+import io.pekkoraft.internal.store.plugin.query.FeedSources;
 import io.pekkoraft.internal.store.plugin.query.QueryObserver;
 import io.pekkoraft.internal.store.reader.FeedQuery;
 import java.time.Duration;
@@ -31,12 +31,12 @@ final class SourceTrial<O, E> implements QueryObserver {
   /** For the source to complete after its queries. One that restarts them never does. */
   private static final Duration GRACE = Duration.ofSeconds(5);
 
-  private final Run<O, E> run;
+  private final ProjectionRun<O, E> run;
   private final O start;
   private final AtomicInteger openQueries = new AtomicInteger();
   private final CompletableFuture<Done> queriesEnded = new CompletableFuture<>();
 
-  SourceTrial(Run<O, E> run, O start) {
+  SourceTrial(ProjectionRun<O, E> run, O start) {
     this.run = run;
     this.start = start;
   }
@@ -62,7 +62,7 @@ final class SourceTrial<O, E> implements QueryObserver {
                     .merge(givingUp)
                     .via(run.untilStopped())
                     .toMat(Sink.headOption(), (unused, verdict) -> verdict)
-                    .addAttributes(Run.ownDispatcher())
+                    .addAttributes(ProjectionRun.ownDispatcher())
                     .run(run.system),
             run.executor)
         .thenApply(verdict -> verdict.orElse(false));
@@ -113,5 +113,5 @@ final class SourceTrial<O, E> implements QueryObserver {
   }
 
   @Override
-  public void delivers(FeedQuery query, Feeds.Element<?> element) {}
+  public void delivers(FeedQuery query, FeedSources.Element<?> element) {}
 }

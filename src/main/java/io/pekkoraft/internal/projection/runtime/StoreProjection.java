@@ -49,17 +49,18 @@ public final class StoreProjection<O, E>
   private static final int MAX_NAME_LENGTH = 255;
 
   final EnvelopeSource<O, E> source;
-  final Processing<E> processing;
-  final Options<E> options;
+  final ProcessingStrategy<E> processing;
+  final ProjectionOptions<E> options;
   private final ProjectionId id;
 
-  public StoreProjection(ProjectionId id, EnvelopeSource<O, E> source, Processing<E> processing) {
-    this(id, source, processing, Options.none());
+  public StoreProjection(
+      ProjectionId id, EnvelopeSource<O, E> source, ProcessingStrategy<E> processing) {
+    this(id, source, processing, ProjectionOptions.none());
     requireValid(id);
   }
 
   /**
-   * This can't wait for the run like {@link Processing#check}, because Pekko's {@code
+   * This can't wait for the run like {@link ProcessingStrategy#check}, because Pekko's {@code
    * ProjectionBehavior} itself fails with such a name.
    *
    * @throws IllegalArgumentException if no projection can have this id
@@ -79,7 +80,10 @@ public final class StoreProjection<O, E>
   }
 
   private StoreProjection(
-      ProjectionId id, EnvelopeSource<O, E> source, Processing<E> processing, Options<E> options) {
+      ProjectionId id,
+      EnvelopeSource<O, E> source,
+      ProcessingStrategy<E> processing,
+      ProjectionOptions<E> options) {
     this.id = id;
     this.source = source;
     this.processing = processing;
@@ -108,9 +112,11 @@ public final class StoreProjection<O, E>
     var run =
         stored
             .state(Optional.of(id.key()))
-            .thenApply(state -> new Run<>(system, this, stored, state, event -> {}).stream(true));
+            .thenApply(
+                state ->
+                    new ProjectionRun<>(system, this, stored, state, event -> {}).stream(true));
     return Source.completionStageSource(run)
-        .addAttributes(Run.ownDispatcher())
+        .addAttributes(ProjectionRun.ownDispatcher())
         .mapMaterializedValue(ended -> PluginStore.toScala(ended.thenCompose(it -> it)))
         .asScala();
   }
@@ -141,13 +147,14 @@ public final class StoreProjection<O, E>
 
   @Override
   public StoreProjection<O, E> withStatusObserver(StatusObserver<E> observer) {
-    return with(new Options<>(observer, options.restarts(), options.recovery(), options.batch()));
+    return with(
+        new ProjectionOptions<>(observer, options.restarts(), options.recovery(), options.batch()));
   }
 
   @Override
   public StoreProjection<O, E> withRecoveryStrategy(HandlerRecoveryStrategy strategy) {
     return with(
-        new Options<>(
+        new ProjectionOptions<>(
             options.observer(), options.restarts(), Optional.of(strategy), options.batch()));
   }
 
@@ -181,37 +188,37 @@ public final class StoreProjection<O, E>
 
   @Override
   public StoreProjection<O, E> withSaveOffset(int envelopes, Duration duration) {
-    return with(new Options.Batch(envelopes, duration));
+    return with(new ProjectionOptions.Batch(envelopes, duration));
   }
 
   @Override
   public StoreProjection<O, E> withSaveOffset(int envelopes, FiniteDuration duration) {
-    return with(new Options.Batch(envelopes, duration));
+    return with(new ProjectionOptions.Batch(envelopes, duration));
   }
 
   @Override
   public StoreProjection<O, E> withGroup(int envelopes, Duration duration) {
-    return with(new Options.Batch(envelopes, duration));
+    return with(new ProjectionOptions.Batch(envelopes, duration));
   }
 
   @Override
   public StoreProjection<O, E> withGroup(int envelopes, FiniteDuration duration) {
-    return with(new Options.Batch(envelopes, duration));
+    return with(new ProjectionOptions.Batch(envelopes, duration));
   }
 
   private StoreProjection<O, E> with(RestartSettings restarts) {
     return with(
-        new Options<>(
+        new ProjectionOptions<>(
             options.observer(), Optional.of(restarts), options.recovery(), options.batch()));
   }
 
-  private StoreProjection<O, E> with(Options.Batch batch) {
+  private StoreProjection<O, E> with(ProjectionOptions.Batch batch) {
     return with(
-        new Options<>(
+        new ProjectionOptions<>(
             options.observer(), options.restarts(), options.recovery(), Optional.of(batch)));
   }
 
-  private StoreProjection<O, E> with(Options<E> next) {
+  private StoreProjection<O, E> with(ProjectionOptions<E> next) {
     return new StoreProjection<>(id, source, processing, next);
   }
 }

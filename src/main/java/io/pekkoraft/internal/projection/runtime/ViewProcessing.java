@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.projection.runtime;
 
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
-import io.pekkoraft.internal.core.common.util.Timers;
 import io.pekkoraft.internal.projection.runtime.SourceOrder.Guarantee;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
 import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.projection.state.ViewState.Table;
 import io.pekkoraft.internal.projection.view.HandlerCall;
@@ -36,7 +36,7 @@ import org.apache.pekko.stream.javadsl.Flow;
  * <p>With separate commits, a crash between the two would either lose an envelope or apply it
  * twice. With one, each run continues exactly behind the changes that the view has.
  */
-public final class ViewProcessing<E> extends Processing<E> {
+public final class ViewProcessing<E> extends ProcessingStrategy<E> {
   /** A larger envelope counts as several, so those that wait for a transaction take about 2 MiB. */
   private static final int BYTES_PER_STEP = 2048;
 
@@ -84,13 +84,13 @@ public final class ViewProcessing<E> extends Processing<E> {
   }
 
   @Override
-  Started<E> create(Run<?, E> run, boolean isStepwise) {
+  Started<E> create(ProjectionRun<?, E> run, boolean isStepwise) {
     return new Transactions(run, isStepwise);
   }
 
   /** Envelopes between which no commit may end. It is one, unless an adapter has split an event. */
   private final class Indivisible implements Step {
-    final List<Received<E>> envelopes = new ArrayList<>(1);
+    final List<ReceivedEnvelope<E>> envelopes = new ArrayList<>(1);
 
     @Override
     public void run(HandlerCall call) throws Exception {
@@ -101,10 +101,10 @@ public final class ViewProcessing<E> extends Processing<E> {
   }
 
   private final class Transactions implements Started<E> {
-    final Run<?, E> run;
+    final ProjectionRun<?, E> run;
     final boolean isStepwise;
     final ViewWriter writer;
-    final Recovery<E> recovery;
+    final HandlerRecovery<E> recovery;
 
     /** The steps that are taken from the stream, but not committed. */
     final List<Indivisible> steps = new ArrayList<>();
@@ -115,7 +115,7 @@ public final class ViewProcessing<E> extends Processing<E> {
     /** Collects the parts of a split event until the last one arrives. No source resumes in it. */
     Indivisible open = new Indivisible();
 
-    Transactions(Run<?, E> run, boolean isStepwise) {
+    Transactions(ProjectionRun<?, E> run, boolean isStepwise) {
       this.run = run;
       this.isStepwise = isStepwise;
       this.writer =
@@ -123,8 +123,8 @@ public final class ViewProcessing<E> extends Processing<E> {
               run.system,
               run.instance(),
               view,
-              cause -> run.report(new Progress.UpkeepFailed(cause)));
-      this.recovery = new Recovery<>(run, true);
+              cause -> run.report(new InstanceProgress.UpkeepFailed(cause)));
+      this.recovery = new HandlerRecovery<>(run, true);
     }
 
     @Override
@@ -137,8 +137,8 @@ public final class ViewProcessing<E> extends Processing<E> {
       return Attributes.apply(
           new CollectionDelay(
               run.instance().stored(),
-              Ask.in(run.system)::nanoTime,
-              (delay, task) -> Timers.once(run.system.scheduler(), delay, task, timers)));
+              LocalAsk.in(run.system)::nanoTime,
+              (delay, task) -> SchedulerTimers.once(run.system.scheduler(), delay, task, timers)));
     }
 
     @Override
@@ -147,8 +147,8 @@ public final class ViewProcessing<E> extends Processing<E> {
     }
 
     @Override
-    public Flow<Received<E>, Done, NotUsed> flow() {
-      return Flow.<Received<E>>create()
+    public Flow<ReceivedEnvelope<E>, Done, NotUsed> flow() {
+      return Flow.<ReceivedEnvelope<E>>create()
           .mapConcat(this::collect)
           .batchWeighted(
               isStepwise ? 1 : ViewWriter.MAX_STEPS,
@@ -185,7 +185,7 @@ public final class ViewProcessing<E> extends Processing<E> {
       return waitingBatches.get() > 0 ? CompletableFuture.completedStage(Done.done()) : commitAll();
     }
 
-    List<Indivisible> collect(Received<E> received) {
+    List<Indivisible> collect(ReceivedEnvelope<E> received) {
       var step = open;
       step.envelopes.add(received);
       open = received.isPlaceToResume() ? new Indivisible() : step;
@@ -242,14 +242,14 @@ public final class ViewProcessing<E> extends Processing<E> {
     }
 
     List<StoredOffset> offsetsAfter(List<Indivisible> some) {
-      return run.offsetsToCommit(envelopesOf(some).map(Received::offset).toList());
+      return run.offsetsToCommit(envelopesOf(some).map(ReceivedEnvelope::offset).toList());
     }
 
-    List<Skip> skipsBefore(List<Indivisible> some) {
-      return run.skips.passedBy(envelopesOf(some).map(Received::offset).toList());
+    List<SkipRecord> skipsBefore(List<Indivisible> some) {
+      return run.skips.passedBy(envelopesOf(some).map(ReceivedEnvelope::offset).toList());
     }
 
-    Stream<Received<E>> envelopesOf(List<Indivisible> some) {
+    Stream<ReceivedEnvelope<E>> envelopesOf(List<Indivisible> some) {
       return some.stream().flatMap(step -> step.envelopes.stream());
     }
 

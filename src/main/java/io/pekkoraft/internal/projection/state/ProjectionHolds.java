@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.projection.state;
 
-import io.pekkoraft.internal.store.Holds;
-import io.pekkoraft.internal.store.Holds.Hold;
+import io.pekkoraft.internal.store.DeletionHolds;
+import io.pekkoraft.internal.store.DeletionHolds.Hold;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,16 +14,16 @@ public final class ProjectionHolds {
   private ProjectionHolds() {}
 
   /** The holds for the deletions that have happened before these states were read. */
-  public static Holds of(List<ProjectionState> projections) {
+  public static DeletionHolds of(List<ProjectionState> projections) {
     var holds = new ArrayList<Hold>();
     projections.forEach(projection -> addHolds(projection, holds));
-    return new Holds(holds, Long.MAX_VALUE, 0);
+    return new DeletionHolds(holds, Long.MAX_VALUE, 0);
   }
 
   private static void addHolds(ProjectionState projection, List<Hold> holds) {
     var name = projection.name();
-    for (var generation : projection.live()) {
-      for (var position : Positions.of(generation)) {
+    for (var build : projection.live()) {
+      for (var position : SourcePositions.of(build)) {
         holds.add(new Hold(name, position.feed(), position.processedTo()));
       }
     }

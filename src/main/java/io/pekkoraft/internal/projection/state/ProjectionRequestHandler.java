@@ -75,7 +75,7 @@ public final class ProjectionRequestHandler {
 
     WaitReply awaitView(AwaitView request);
 
-    List<Skip> readSkips(ReadSkips request);
+    List<SkipRecord> readSkips(ReadSkips request);
 
     RowPage readRows(ReadRows request);
 

@@ -38,7 +38,7 @@ public final class ProjectionRequests {
   /** The kinds of changes of one projection. */
   public sealed interface Write<R> extends ProjectionWrite<R> {
     /** The generation whose keys the request changes. */
-    default long inGeneration() {
+    default long inBuild() {
       return SERVED;
     }
 
@@ -49,7 +49,7 @@ public final class ProjectionRequests {
   /** The kinds of reads of one projection. */
   public sealed interface Read<R> extends ProjectionRead<R> {
     /** The generation to read. If that generation has ended, the served one is read. */
-    default long inGeneration() {
+    default long inBuild() {
       return SERVED;
     }
 
@@ -61,7 +61,7 @@ public final class ProjectionRequests {
    * Records an instance. It fails with a {@link SequenceConflict} if the instance would make the
    * view miss or repeat events.
    *
-   * @param generation the request does nothing if it has ended
+   * @param buildNumber the request does nothing if it has ended
    * @param indexes the sorted ids of the view's indexes; empty if there is no view
    * @param sources none keeps the recorded ones
    * @param tables of the view, without their numbers
@@ -70,7 +70,7 @@ public final class ProjectionRequests {
    */
   public record Register(
       String name,
-      long generation,
+      long buildNumber,
       String key,
       Optional<List<String>> indexes,
       List<Feed> sources,
@@ -81,27 +81,27 @@ public final class ProjectionRequests {
 
     public Register(
         String name,
-        long generation,
+        long buildNumber,
         String key,
         Optional<List<String>> indexes,
         List<Feed> sources,
         Release release,
         List<ViewState.Table> tables) {
-      this(name, generation, key, indexes, sources, release, tables, Long.MAX_VALUE);
+      this(name, buildNumber, key, indexes, sources, release, tables, Long.MAX_VALUE);
     }
 
     public Register(
         String name,
-        long generation,
+        long buildNumber,
         String key,
         Optional<List<String>> indexes,
         List<Feed> sources) {
-      this(name, generation, key, indexes, sources, Release.NONE, List.of());
+      this(name, buildNumber, key, indexes, sources, Release.NONE, List.of());
     }
 
     @Override
-    public long inGeneration() {
-      return generation;
+    public long inBuild() {
+      return buildNumber;
     }
 
     @Override
@@ -114,10 +114,10 @@ public final class ProjectionRequests {
    * Repeats the claim of an instance to its recorded sources, during a {@link SliceHandover}. It
    * does nothing in another generation.
    */
-  public record ClaimSlices(String name, long generation, String key) implements Write<Done> {
+  public record ClaimSlices(String name, long buildNumber, String key) implements Write<Done> {
     @Override
-    public long inGeneration() {
-      return generation;
+    public long inBuild() {
+      return buildNumber;
     }
 
     @Override
@@ -132,7 +132,7 @@ public final class ProjectionRequests {
    *
    * @param basedOn the request does nothing unless the instance's offset has this revision
    */
-  public record RetireInstance(String name, long generation, String key, long basedOn)
+  public record RetireInstance(String name, long buildNumber, String key, long basedOn)
       implements Write<Boolean> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -155,24 +155,24 @@ public final class ProjectionRequests {
    */
   public record Commit(
       String name,
-      long generation,
+      long buildNumber,
       List<StoredOffset> offsets,
       Optional<Transaction> transaction,
-      List<Skip> skips)
+      List<SkipRecord> skips)
       implements Write<Outcome> {
     public static final long ANY_REVISION = -1;
 
     public Commit(
         String name,
-        long generation,
+        long buildNumber,
         List<StoredOffset> offsets,
         Optional<Transaction> transaction) {
-      this(name, generation, offsets, transaction, List.of());
+      this(name, buildNumber, offsets, transaction, List.of());
     }
 
     @Override
-    public long inGeneration() {
-      return generation;
+    public long inBuild() {
+      return buildNumber;
     }
 
     public List<RowChange> changes() {
@@ -200,8 +200,8 @@ public final class ProjectionRequests {
         if (offset.run() == 0 || offset.revision() <= 2) {
           return Optional.empty();
         } else if (!offset.isOfPartition()) {
-          Positions.numberOf(offset)
-              .ifPresent(it -> moved.add(new InstanceOffset(generation, offset.key(), it)));
+          SourcePositions.numberOf(offset)
+              .ifPresent(it -> moved.add(new InstanceOffset(buildNumber, offset.key(), it)));
         }
       }
       return Optional.of(moved);
@@ -339,12 +339,12 @@ public final class ProjectionRequests {
    * @param next the key at which the backfill goes on; empty after the last row
    */
   public record Backfill(
-      String name, long generation, long basedOn, List<IndexedRow> rows, Optional<Bytes> next)
+      String name, long buildNumber, long basedOn, List<IndexedRow> rows, Optional<Bytes> next)
       implements Write<Boolean> {
 
     @Override
-    public long inGeneration() {
-      return generation;
+    public long inBuild() {
+      return buildNumber;
     }
 
     @Override
@@ -388,17 +388,17 @@ public final class ProjectionRequests {
   /**
    * Begins, advances or cancels the rebuild of a view. The result is the header afterwards.
    *
-   * @param generation that the rebuild fills; {@link Header#nextGeneration} to begin one, which
+   * @param buildNumber that the rebuild fills; {@link Header#nextBuildNumber} to begin one, which
    *     replaces a rebuild in progress. With any other, the request does nothing
    * @param thaws the {@link ProjectionState.Rebuild#thaws} that the caller has read. With any other
    *     number, {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing. After a thaw the served
    *     generation has moved on, so an earlier check no longer shows that the rebuild has caught up
    */
-  public record ChangeRebuild(String name, long generation, Step step, int thaws)
+  public record ChangeRebuild(String name, long buildNumber, Step step, int thaws)
       implements Write<Header> {
 
-    public ChangeRebuild(String name, long generation, Step step) {
-      this(name, generation, step, 0);
+    public ChangeRebuild(String name, long buildNumber, Step step) {
+      this(name, buildNumber, step, 0);
     }
 
     public enum Step {
@@ -436,7 +436,7 @@ public final class ProjectionRequests {
    * Ends the served generation with all its rows and offsets, unless it has ended already. It also
    * ends a rebuild.
    */
-  public record Clear(String name, long generation, boolean drops) implements Write<Done> {
+  public record Clear(String name, long buildNumber, boolean drops) implements Write<Done> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
       return handler.clear(this);
@@ -485,7 +485,7 @@ public final class ProjectionRequests {
    * Lets an instance skip the envelope at an offset, if it fails on it again. The result is false
    * if the generation has ended.
    */
-  public record OrderSkip(String name, long inGeneration, String instance, String offset)
+  public record OrderSkip(String name, long inBuild, String instance, String offset)
       implements Write<Boolean> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -494,9 +494,9 @@ public final class ProjectionRequests {
   }
 
   /** Reads the listed skips of a generation, in no useful order; none if it has ended. */
-  public record ReadSkips(String name, long inGeneration) implements Read<List<Skip>>, Load {
+  public record ReadSkips(String name, long inBuild) implements Read<List<SkipRecord>>, Load {
     @Override
-    public List<Skip> answerBy(ProjectionRequestHandler.OfRead handler) {
+    public List<SkipRecord> answerBy(ProjectionRequestHandler.OfRead handler) {
       return handler.readSkips(this);
     }
   }
@@ -555,10 +555,11 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Stores that a generation lacks events: see {@link Gap}. A forced rebuild names the generation
-   * that it is about to begin. For one that has ended, the request does nothing.
+   * Stores that a generation lacks events: see {@link ProjectionGap}. A forced rebuild names the
+   * generation that it is about to begin. For one that has ended, the request does nothing.
    */
-  public record RecordGap(String name, long generation, boolean isAccepted) implements Write<Done> {
+  public record RecordGap(String name, long buildNumber, boolean isAccepted)
+      implements Write<Done> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
       return handler.recordGap(this);
@@ -572,7 +573,7 @@ public final class ProjectionRequests {
    * @param basedOn the request also does nothing unless this is {@link
    *     SourceStarts#firstOfOtherTags}
    */
-  public record FixStart(String name, long inGeneration, Gap.Start start, long basedOn)
+  public record FixStart(String name, long inBuild, ProjectionGap.Start start, long basedOn)
       implements Write<Done> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -584,7 +585,7 @@ public final class ProjectionRequests {
    * Stores that an instance of a view could not begin because of a gap, so that readers get an
    * error. The request does nothing if the feed has been recorded as a source meanwhile.
    */
-  public record RecordRejection(String name, long inGeneration, Gap.Rejection rejection)
+  public record RecordRejection(String name, long inBuild, ProjectionGap.Rejection rejection)
       implements Write<Done> {
     @Override
     public <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler) {
@@ -596,7 +597,7 @@ public final class ProjectionRequests {
    * Stores an operator's consent to a gap that a generation may turn out to have, or makes an
    * accepted gap of it. It names the generation as {@link RecordGap} does.
    */
-  public record ChangeConsent(String name, long generation, Step step) implements Write<Done> {
+  public record ChangeConsent(String name, long buildNumber, Step step) implements Write<Done> {
     public enum Step {
       /** A rebuild is forced, and some of its sources are not known yet. */
       GIVE,
@@ -615,8 +616,7 @@ public final class ProjectionRequests {
    *
    * @param keys at least one
    */
-  public record ReadRows(String name, long inGeneration, List<String> keys)
-      implements Read<RowPage> {
+  public record ReadRows(String name, long inBuild, List<String> keys) implements Read<RowPage> {
 
     public ReadRows(String name, List<String> keys) {
       this(name, SERVED, keys);
@@ -648,8 +648,8 @@ public final class ProjectionRequests {
     }
 
     @Override
-    public long inGeneration() {
-      return rows.inGeneration();
+    public long inBuild() {
+      return rows.inBuild();
     }
 
     @Override
@@ -678,7 +678,7 @@ public final class ProjectionRequests {
    * Reads a page for each of the first scans, at least one, until their bytes fill a reply. It
    * fails with a {@link SequenceConflict} if an index is not complete.
    */
-  public record ScanRows(String name, long inGeneration, List<Scan> scans)
+  public record ScanRows(String name, long inBuild, List<Scan> scans)
       implements Read<List<RowPage>>, Load {
     @Override
     public List<RowPage> answerBy(ProjectionRequestHandler.OfRead handler) {
@@ -721,7 +721,7 @@ public final class ProjectionRequests {
   public record PageSource(long clearedIn, long largeChange, Optional<String> keyType) {}
 
   /** Reads a page of the first or the last rows of a table, with their stored index keys. */
-  public record SampleRows(String name, long inGeneration, String table, boolean isFromEnd)
+  public record SampleRows(String name, long inBuild, String table, boolean isFromEnd)
       implements Read<RowSample>, Load {
     @Override
     public RowSample answerBy(ProjectionRequestHandler.OfRead handler) {

@@ -23,8 +23,8 @@ public record ProjectionState(
     Optional<ViewState> view,
     List<Instance> instances,
     List<StoredOffset> offsets,
-    Skips skips,
-    Gap gap,
+    SkipSummary skips,
+    ProjectionGap gap,
     List<Feed> formerSources,
     Optional<ProjectionState> rebuilding) {
 
@@ -34,24 +34,33 @@ public record ProjectionState(
       Optional<ViewState> view,
       List<Instance> instances,
       List<StoredOffset> offsets) {
-    this(name, header, view, instances, offsets, Skips.NONE, Gap.NONE, List.of(), Optional.empty());
+    this(
+        name,
+        header,
+        view,
+        instances,
+        offsets,
+        SkipSummary.NONE,
+        ProjectionGap.NONE,
+        List.of(),
+        Optional.empty());
   }
 
   /**
    * The part that outlasts a rebuild.
    *
-   * @param generation is part of all other keys, so raising it clears any number of them at once
+   * @param buildNumber is part of all other keys, so raising it clears any number of them at once
    * @param pause of all instances
    * @param clearedIn the last generation that has been served empty. A query may go on across the
    *     switch of a rebuild, but not across a drop
    */
   public record Header(
-      long generation, Origin origin, Pause pause, long clearedIn, Rebuild rebuild) {
+      long buildNumber, Origin origin, Pause pause, long clearedIn, Rebuild rebuild) {
     public static final Header NONE = new Header(0, Origin.NONE, Pause.NEVER);
 
     /** Of a generation that is served from its beginning. */
-    public Header(long generation, Origin origin, Pause pause) {
-      this(generation, origin, pause, generation, Rebuild.NEVER);
+    public Header(long buildNumber, Origin origin, Pause pause) {
+      this(buildNumber, origin, pause, buildNumber, Rebuild.NEVER);
     }
 
     public boolean exists() {
@@ -62,59 +71,59 @@ public record ProjectionState(
      * The number of a cancelled rebuild is not used again, because its commits may be late. Of two
      * live generations, one is even and one is odd, which lets two actors divide them.
      */
-    public long nextGeneration() {
-      var unused = Math.max(generation, rebuild.generation()) + 1;
-      return unused % 2 == generation % 2 ? unused + 1 : unused;
+    public long nextBuildNumber() {
+      var unused = Math.max(buildNumber, rebuild.buildNumber()) + 1;
+      return unused % 2 == buildNumber % 2 ? unused + 1 : unused;
     }
 
     /** Whether a rebuild is filling this generation. */
     public boolean isOfRebuild() {
-      return rebuild.phase() != Rebuild.Phase.NONE && rebuild.generation() == generation;
+      return rebuild.phase() != Rebuild.Phase.NONE && rebuild.buildNumber() == buildNumber;
     }
 
     /** Whether this generation takes no more envelopes, so that a rebuild can pass it. */
     public boolean isFrozen() {
-      return rebuild.phase() == Rebuild.Phase.SWITCHING && rebuild.generation() != generation;
+      return rebuild.phase() == Rebuild.Phase.SWITCHING && rebuild.buildNumber() != buildNumber;
     }
 
     /** The header as the generation that is being filled has it, if there is one. */
     public Optional<Header> ofRebuild() {
-      return rebuild.phase() == Rebuild.Phase.NONE || rebuild.generation() == generation
+      return rebuild.phase() == Rebuild.Phase.NONE || rebuild.buildNumber() == buildNumber
           ? Optional.empty()
           : Optional.of(
-              new Header(rebuild.generation(), Origin.REBUILT, pause, clearedIn, rebuild));
+              new Header(rebuild.buildNumber(), Origin.REBUILT, pause, clearedIn, rebuild));
     }
 
     public Header withOrigin(Origin next) {
-      return new Header(generation, next, pause, clearedIn, rebuild);
+      return new Header(buildNumber, next, pause, clearedIn, rebuild);
     }
 
     public Header withPause(Pause next) {
-      return new Header(generation, origin, next, clearedIn, rebuild);
+      return new Header(buildNumber, origin, next, clearedIn, rebuild);
     }
 
     public Header withRebuild(long filled, Rebuild.Phase phase) {
-      var continues = filled == rebuild.generation() && phase != Rebuild.Phase.NONE;
+      var continues = filled == rebuild.buildNumber() && phase != Rebuild.Phase.NONE;
       return with(new Rebuild(filled, phase, continues ? rebuild.thaws() : 0));
     }
 
     /** Undoes the freeze of the served generation. The rebuild goes on. */
     public Header thawed() {
-      return with(new Rebuild(rebuild.generation(), Rebuild.Phase.FILLING, rebuild.thaws() + 1));
+      return with(new Rebuild(rebuild.buildNumber(), Rebuild.Phase.FILLING, rebuild.thaws() + 1));
     }
 
     private Header with(Rebuild next) {
-      return new Header(generation, origin, pause, clearedIn, next);
+      return new Header(buildNumber, origin, pause, clearedIn, next);
     }
   }
 
   /**
    * The latest rebuild of a view.
    *
-   * @param generation that it fills
+   * @param buildNumber that it fills
    * @param thaws how often the served generation was frozen for a switch that was then abandoned
    */
-  public record Rebuild(long generation, Phase phase, int thaws) {
+  public record Rebuild(long buildNumber, Phase phase, int thaws) {
     public static final Rebuild NEVER = new Rebuild(0, Phase.NONE, 0);
 
     /** The ordinals are part of the format on disk. */
@@ -156,8 +165,8 @@ public record ProjectionState(
    *     its sources and its offset, so that it repeats no event if it starts again
    */
   public record Instance(
-      String key, Pause pause, List<Feed> sources, Ownership ownership, boolean isGivenUp) {
-    public Instance(String key, Pause pause, List<Feed> sources, Ownership ownership) {
+      String key, Pause pause, List<Feed> sources, SliceOwnership ownership, boolean isGivenUp) {
+    public Instance(String key, Pause pause, List<Feed> sources, SliceOwnership ownership) {
       this(key, pause, sources, ownership, false);
     }
 
@@ -167,7 +176,7 @@ public record ProjectionState(
 
     /** An instance that has had no {@link SliceHandover}. */
     public Instance(String key, Pause pause, List<Feed> sources) {
-      this(key, pause, sources, Ownership.of(sources));
+      this(key, pause, sources, SliceOwnership.of(sources));
     }
 
     public Instance withPause(Pause next) {
@@ -178,7 +187,7 @@ public record ProjectionState(
       return withOwnership(ownership.withShares(next));
     }
 
-    public Instance withOwnership(Ownership next) {
+    public Instance withOwnership(SliceOwnership next) {
       return new Instance(key, pause, sources, next, isGivenUp);
     }
 
@@ -241,8 +250,8 @@ public record ProjectionState(
   }
 
   /** The state of a generation, unless that has ended. */
-  public Optional<ProjectionState> in(long generation) {
-    return live().stream().filter(it -> it.header.generation() == generation).findFirst();
+  public Optional<ProjectionState> in(long buildNumber) {
+    return live().stream().filter(it -> it.header.buildNumber() == buildNumber).findFirst();
   }
 
   public Optional<Instance> instance(String key) {

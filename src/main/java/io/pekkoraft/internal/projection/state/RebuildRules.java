@@ -26,7 +26,7 @@ public final class RebuildRules {
    */
   public static Optional<String> obstacle(ProjectionState served) {
     var rebuild = served.rebuilding().orElseThrow();
-    var positions = Positions.of(rebuild);
+    var positions = SourcePositions.of(rebuild);
     if (rebuild.gap().isMissed() || rebuild.skips().hasUnlisted()) {
       return Optional.of("an operator to finish or cancel it, because it has missed events");
     } else if (hasForeignSource(rebuild)
@@ -54,7 +54,7 @@ public final class RebuildRules {
    * the generations. It is then frozen for the whole rebuild.
    */
   public static boolean canRunBesideRebuild(ProjectionState served) {
-    return !Positions.of(served).isEmpty() && !hasForeignSource(served);
+    return !SourcePositions.of(served).isEmpty() && !hasForeignSource(served);
   }
 
   /** A tag or a topic does not tell which entity types must have an instance to replace it. */
@@ -84,7 +84,7 @@ public final class RebuildRules {
   }
 
   private static List<Feed> feedsOf(ProjectionState state) {
-    return Positions.of(state).stream().map(Position::feed).distinct().toList();
+    return SourcePositions.of(state).stream().map(Position::feed).distinct().toList();
   }
 
   private static Indexes indexesOf(ProjectionState state) {

@@ -82,7 +82,7 @@ public final class SliceHandover {
   public static boolean addsType(ProjectionState state, String key, List<Feed> sources) {
     var instance = state.instanceOrNew(key);
     return !instance.readShares().isEmpty()
-        && Positions.numberOf(state.offsetOf(key)).isPresent()
+        && SourcePositions.numberOf(state.offsetOf(key)).isPresent()
         && Stream.concat(instance.sources().stream(), sources.stream()).allMatch(Feed::isBySlices)
         && !sources.stream().allMatch(feed -> hasRead(instance, feed));
   }
@@ -104,8 +104,8 @@ public final class SliceHandover {
               + " is not set, because other instances own slices that it reads. Set their offsets,"
               + " or wait until it has taken the slices over.");
     }
-    var to = Positions.numberOf(next).orElse(0);
-    var isForward = to > 0 && to >= Positions.numberOf(state.offsetOf(next.key())).orElse(0);
+    var to = SourcePositions.numberOf(next).orElse(0);
+    var isForward = to > 0 && to >= SourcePositions.numberOf(state.offsetOf(next.key())).orElse(0);
     if (isForward || instance.readShares().isEmpty()) {
       return state;
     }
@@ -203,19 +203,20 @@ public final class SliceHandover {
     requireOnlySlices(before);
     requireOnlySlices(owner);
     var lowest = owner.readShares().stream().mapToLong(Share::after).min().orElse(0);
-    return fenced(owner, lowest == 0 ? Optional.empty() : Optional.of(Positions.payloadOf(lowest)));
+    return fenced(
+        owner, lowest == 0 ? Optional.empty() : Optional.of(SourcePositions.payloadOf(lowest)));
   }
 
   /** Stores an instance with a new revision of its offset, so that its present run must end. */
   private ProjectionState fenced(Instance instance, Optional<Payload> offset) {
     var next = state.offsetOf(instance.key()).next(RUN, offset);
     var ownership = instance.ownership();
-    var changed = new Ownership(ownership.shares(), next.revision(), ownership.askedAt());
+    var changed = new SliceOwnership(ownership.shares(), next.revision(), ownership.askedAt());
     return state.with(instance.withOwnership(changed)).with(next);
   }
 
   private long offsetOf(Instance instance) {
-    return Positions.numberOf(state.offsetOf(instance.key()))
+    return SourcePositions.numberOf(state.offsetOf(instance.key()))
         .orElseThrow(
             () ->
                 refusal(

@@ -47,7 +47,8 @@ public final class SourceStarts {
   }
 
   private static boolean isUnread(ProjectionState state, Feed feed) {
-    return Stream.concat(Positions.of(state).stream(), Positions.ofGivenUp(state).stream())
+    return Stream.concat(
+            SourcePositions.of(state).stream(), SourcePositions.ofGivenUp(state).stream())
         .filter(
             it ->
                 it.feed().inAllSlices().equals(feed.inAllSlices())

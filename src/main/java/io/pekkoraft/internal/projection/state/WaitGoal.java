@@ -52,7 +52,7 @@ public sealed interface WaitGoal {
    * initial offset is stored before the source is opened, so one commit proves nothing.
    */
   static boolean hasForeignSource(ProjectionState state) {
-    return Positions.of(state).isEmpty()
+    return SourcePositions.of(state).isEmpty()
         && state.offsets().stream().anyMatch(it -> it.isOfPartition() || it.revision() > 1);
   }
 
@@ -135,23 +135,23 @@ public sealed interface WaitGoal {
 
     /** If so, the instance for the tag of a swept event may be one that has never started. */
     public boolean isReadOnlyByTags(ProjectionState state) {
-      return Positions.sourcesOf(state).stream()
+      return SourcePositions.sourcesOf(state).stream()
           .filter(this::mayBeIn)
           .allMatch(feed -> feed.kind() == Feed.Kind.EVENTS_BY_TAG);
     }
 
     /** The parts in which a retired instance has stopped before the event, and no other reads. */
     public List<Position> givenUpParts(ProjectionState state) {
-      return openParts(Positions.ofGivenUp(state)).stream()
+      return openParts(SourcePositions.ofGivenUp(state)).stream()
           .filter(
               it ->
-                  partsOf(Positions.of(state)).stream()
+                  partsOf(SourcePositions.of(state)).stream()
                       .noneMatch(read -> read.feed().equals(it.feed())))
           .toList();
     }
 
     /** Whether a skip may be of this event, or of an earlier one of its entity. */
-    public boolean mayLack(Skip skip) {
+    public boolean mayLack(SkipRecord skip) {
       return skip.number().map(Offsets::ofWhole).orElse(0L) <= upTo()
           && skip.mayBeOf(persistenceId);
     }

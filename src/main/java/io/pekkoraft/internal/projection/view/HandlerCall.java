@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.projection.view;
 
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RangeRead;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
@@ -144,12 +144,12 @@ public final class HandlerCall {
    * Of a row that a query has found. A lookup may have loaded another revision of it, which the
    * validation of the range would not cover.
    */
-  Optional<Payload> valueOf(Match match) {
+  Optional<Payload> valueOf(MatchedRow match) {
     return isChanged(match.key()) ? valueOf(match.key()) : match.value();
   }
 
   /** Records the read of a range, and returns its first rows; empty if they are not known. */
-  Optional<List<Match>> find(RowRange range, Detail detail, int limit) {
+  Optional<List<MatchedRow>> find(RowRange range, Detail detail, int limit) {
     var stored = loaded.rangeOf(range, detail);
     readBytes += ranges.add(stored) ? new RangeRead(range, Optional.empty(), 0, 0).bytes() : 0;
     requireRoom();
@@ -169,7 +169,7 @@ public final class HandlerCall {
   }
 
   /** A changed row takes the place of the stored one, wherever its new value puts it. */
-  private List<Match> merge(Range stored, RowRange range, int limit) {
+  private List<MatchedRow> merge(Range stored, RowRange range, int limit) {
     var found = changes.find(range, limit, key -> false);
     found.addAll(buffer.changes.find(range, limit, changes::has));
     found.removeIf(match -> !stored.reaches(match.position()));
@@ -186,7 +186,7 @@ public final class HandlerCall {
   private boolean awaitMissed() {
     try {
       while (mode == Mode.WAIT && storeFailure == null && loaded.lacks(missed)) {
-        Stages.await(loaded.fetch(missed)).run();
+        CompletionStages.await(loaded.fetch(missed)).run();
       }
     } catch (RuntimeException e) {
       storeFailure = e;

@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Registration;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,10 +16,10 @@ import java.util.concurrent.CompletionStage;
 /**
  * An instance of a projection as the store knows it, from a start until the next restart.
  *
- * @param generation in which it has started; it can't write in another
+ * @param buildNumber in which it has started; it can't write in another
  */
 public record InstanceRun(
-    StoredProjection stored, String key, long generation, Registration registration) {
+    StoredProjection stored, String key, long buildNumber, Registration registration) {
   /**
    * Ends a run because the projection was stopped, paused, rebuilt or dropped, or because slices
    * have moved. That is no failure.
@@ -32,9 +32,9 @@ public record InstanceRun(
 
   /** Fails if the run must end. The caller handles the outcomes that concern a transaction. */
   public CompletionStage<Outcome> commit(
-      List<StoredOffset> offsets, List<Skip> skips, Optional<Transaction> transaction) {
+      List<StoredOffset> offsets, List<SkipRecord> skips, Optional<Transaction> transaction) {
     return stored
-        .write(new Commit(stored.name(), generation, offsets, transaction, skips))
+        .write(new Commit(stored.name(), buildNumber, offsets, transaction, skips))
         .exceptionallyCompose(InstanceRun::tooLargeAsOutcome)
         .thenApply(
             outcome -> {
@@ -55,7 +55,7 @@ public record InstanceRun(
 
   /** The size of a transaction is estimated, and a request between nodes has a limit of its own. */
   private static CompletionStage<Outcome> tooLargeAsOutcome(Throwable failure) {
-    return Causes.unwrapped(failure) instanceof CommandRefused refused
+    return ExceptionCauses.unwrapped(failure) instanceof CommandRefused refused
             && refused.reason() == CommandRefused.Reason.TOO_LARGE
         ? CompletableFuture.completedStage(Outcome.TOO_LARGE)
         : CompletableFuture.failedStage(failure);

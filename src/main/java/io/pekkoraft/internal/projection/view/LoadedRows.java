@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RangeRead;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
@@ -60,7 +60,7 @@ final class LoadedRows {
 
   /** The first pages of a query. */
   static final class Range {
-    final List<Match> matches = new ArrayList<>();
+    final List<MatchedRow> matches = new ArrayList<>();
 
     /** What a commit must validate, one for each page. */
     final List<RangeRead> reads = new ArrayList<>();
@@ -160,7 +160,7 @@ final class LoadedRows {
       return CompletableFuture.completedStage(() -> {});
     }
     return source
-        .read(new ReadRows(run.stored().name(), run.generation(), keys))
+        .read(new ReadRows(run.stored().name(), run.buildNumber(), keys))
         .thenApply(
             page -> () -> page.rows().forEach(it -> rows.putIfAbsent(it.key(), counted(it))));
   }
@@ -177,13 +177,13 @@ final class LoadedRows {
                     new Scan(it.rest.orElseThrow(), it.detail, wanted.get(it) - it.matches.size()))
             .toList();
     return source
-        .read(new ScanRows(run.stored().name(), run.generation(), scans))
+        .read(new ScanRows(run.stored().name(), run.buildNumber(), scans))
         .handle(
             (pages, failure) -> {
-              if (Causes.unwrapped(failure) instanceof SequenceConflict refusal) {
+              if (ExceptionCauses.unwrapped(failure) instanceof SequenceConflict refusal) {
                 throw new IndexIncomplete(refusal.getMessage());
               } else if (failure != null) {
-                throw new CompletionException(Causes.unwrapped(failure));
+                throw new CompletionException(ExceptionCauses.unwrapped(failure));
               }
               return () ->
                   IntStream.range(0, pages.size()).forEach(at -> add(first.get(at), pages.get(at)));
@@ -197,7 +197,7 @@ final class LoadedRows {
     for (var at = 0; at < page.rows().size(); at++) {
       var row = counted(page.rows().get(at));
       bytes += page.positions().get(at).size() + MATCH_BYTES;
-      range.matches.add(new Match(page.positions().get(at), row.key(), row.value()));
+      range.matches.add(new MatchedRow(page.positions().get(at), row.key(), row.value()));
       if (range.detail == Detail.VALUES) {
         rows.putIfAbsent(row.key(), row);
       }

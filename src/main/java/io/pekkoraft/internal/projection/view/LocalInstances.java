@@ -30,7 +30,7 @@ public final class LocalInstances implements Extension {
   private final Map<Long, Report> reports = new ConcurrentSkipListMap<>();
 
   /**
-   * @param generation in which it has last begun; negative until the store has answered
+   * @param buildNumber in which it has last begun; negative until the store has answered
    * @param hasEnded whether its source has completed, or it has used up its restarts
    * @param failuresInARow of its runs and its handler, since it last made progress
    * @param committed how many envelopes it has committed
@@ -40,7 +40,7 @@ public final class LocalInstances implements Extension {
   public record Report(
       String name,
       String key,
-      long generation,
+      long buildNumber,
       boolean hasEnded,
       int failuresInARow,
       Optional<Failure> lastFailure,

@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.projection.view;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.view.HandlerCall.Step;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.client.PayloadCodec;
@@ -41,7 +41,7 @@ public final class MemoryView<R> {
         new InMemoryEventGroup(ProjectionRules.DECIDER, BATCH_BYTES, () -> 0);
 
     @Override
-    public CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout) {
+    public CompletionStage<DeletionHolds> holds(boolean mayBeStale, Duration timeout) {
       return ProjectionCalls.PROTOCOL.holds(this, mayBeStale, timeout);
     }
 
@@ -95,7 +95,7 @@ public final class MemoryView<R> {
             List.of(),
             ViewWriter.releaseOf(view),
             ViewWriter.tablesOf(view));
-    var run = new InstanceRun(stored, INSTANCE, 0, Stages.await(stored.write(register)));
+    var run = new InstanceRun(stored, INSTANCE, 0, CompletionStages.await(stored.write(register)));
     var typed = Adapter.toTyped(system.classicSystem());
     var codec = new ViewCodec(new Values(new PayloadCodec(typed)), view);
     this.writer = new ViewWriter(typed, run, codec);
@@ -105,8 +105,11 @@ public final class MemoryView<R> {
   /** Commits a step, or throws what it has failed with. */
   public synchronized void commit(Step step) {
     var result =
-        Stages.await(writer.commitSome(List.of(step), count -> List.of(), count -> List.of()));
-    result.failure().ifPresent(cause -> Stages.await(CompletableFuture.failedFuture(cause)));
+        CompletionStages.await(
+            writer.commitSome(List.of(step), count -> List.of(), count -> List.of()));
+    result
+        .failure()
+        .ifPresent(cause -> CompletionStages.await(CompletableFuture.failedFuture(cause)));
   }
 
   public ViewReads<R> reads() {

@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.Offsets;
@@ -35,7 +35,7 @@ public record OffsetMove(
   private static final int DISTANCE = 4;
 
   private List<Position> positions() {
-    return Positions.of(state).stream()
+    return SourcePositions.of(state).stream()
         .filter(it -> it.instance().equals(Optional.of(key)))
         .toList();
   }
@@ -135,7 +135,7 @@ public record OffsetMove(
 
   private CompletionStage<Done> commit(long offset) {
     var before = state.offsetOf(key);
-    var value = Optional.of(Positions.payloadOf(offset));
+    var value = Optional.of(SourcePositions.payloadOf(offset));
     return value.equals(before.value())
         ? CompletableFuture.completedStage(Done.done())
         : commit(List.of(before.next(0, value)), Long.toString(offset));
@@ -146,10 +146,10 @@ public record OffsetMove(
    */
   public CompletionStage<Done> commit(List<StoredOffset> offsets, String text) {
     var now = ClusterClock.get(system).read().millis();
-    var move = new Skip(key, text, Skip.Reason.MOVED, "", now);
-    var generation = state.header().generation();
+    var move = new SkipRecord(key, text, SkipRecord.Reason.MOVED, "", now);
+    var buildNumber = state.header().buildNumber();
     return stored
-        .write(new Commit(state.name(), generation, offsets, Optional.empty(), List.of(move)))
+        .write(new Commit(state.name(), buildNumber, offsets, Optional.empty(), List.of(move)))
         .thenApply(
             outcome -> {
               if (outcome == Outcome.TOO_LARGE) {

@@ -78,8 +78,8 @@ final class RowChanges {
    * The first rows that are put within a range, in its order. A row with several values in an index
    * appears once.
    */
-  List<Match> find(RowRange range, int limit, Predicate<String> isHidden) {
-    var found = new ArrayList<Match>();
+  List<MatchedRow> find(RowRange range, int limit, Predicate<String> isHidden) {
+    var found = new ArrayList<MatchedRow>();
     if (byKey.isEmpty() || range.lower().compareTo(range.upper()) >= 0) {
       return found;
     } else if (rows == null) {
@@ -96,7 +96,7 @@ final class RowChanges {
         break;
       } else if (!isHidden.test(row.key())
           && range.isFirstEntry(entry.getKey(), row.key(), row.indexKeys())) {
-        found.add(new Match(entry.getKey(), row.key(), row.value()));
+        found.add(new MatchedRow(entry.getKey(), row.key(), row.value()));
       }
     }
     return found;

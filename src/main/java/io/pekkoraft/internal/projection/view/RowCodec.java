@@ -2,9 +2,9 @@ package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.values.KeyType;
 import io.pekkoraft.internal.core.common.values.ValueType;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
@@ -101,7 +101,7 @@ final class RowCodec<R> {
     try {
       // Scala's classOf[Long] is the primitive type.
       @SuppressWarnings("unchecked")
-      var row = (R) Stages.await(serializer.decode(payload));
+      var row = (R) CompletionStages.await(serializer.decode(payload));
       return table.rowType().isPrimitive() ? row : table.rowType().cast(row);
     } catch (Exception e) {
       throw new RowFault.Unreadable(
@@ -125,7 +125,7 @@ final class RowCodec<R> {
     Payload payload;
     var checked = new AtomicReference<>();
     try {
-      payload = Stages.await(serializer.encode(row, checked::set));
+      payload = CompletionStages.await(serializer.encode(row, checked::set));
     } catch (Exception e) {
       var message = nameOf(key) + " can't be stored: " + e.getMessage();
       throw serializer.hasAsyncSerializerFor(row)
@@ -235,7 +235,7 @@ final class RowCodec<R> {
   }
 
   private static boolean isTimeout(RowFault.Unreadable failure) {
-    return Causes.of(failure).stream().anyMatch(TimeoutException.class::isInstance);
+    return ExceptionCauses.of(failure).stream().anyMatch(TimeoutException.class::isInstance);
   }
 
   private List<List<Object>> valuesOf(ViewIndex<R, ?> index, String key, R row) {

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.projection.view;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.projection.state.ProjectionRequests;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
@@ -57,7 +57,7 @@ public record StoredProjection(String name, EventClient client, Duration timeout
    */
   public CompletionStage<ProjectionState> claimSlices(ProjectionState polled, String key) {
     return SliceHandover.isUnderWay(polled.instanceOrNew(key))
-        ? write(new ClaimSlices(name, polled.header().generation(), key))
+        ? write(new ClaimSlices(name, polled.header().buildNumber(), key))
             .thenCompose(done -> state(Optional.of(key)))
             .exceptionally(failure -> polled)
         : CompletableFuture.completedStage(polled);
@@ -75,7 +75,7 @@ public record StoredProjection(String name, EventClient client, Duration timeout
     return read.exceptionallyCompose(
         failure ->
             CompletableFuture.failedStage(
-                Causes.unwrapped(failure) instanceof SequenceConflict incomplete
+                ExceptionCauses.unwrapped(failure) instanceof SequenceConflict incomplete
                     ? new IllegalStateException(incomplete.getMessage())
                     : failure));
   }

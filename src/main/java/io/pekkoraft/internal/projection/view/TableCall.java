@@ -110,7 +110,7 @@ public final class TableCall<R> {
     find(query, Detail.KEYS, ALL).orElse(List.of()).forEach(match -> call.delete(match.key()));
   }
 
-  private Optional<List<Match>> find(ViewQuery<?, ?> query, Detail detail, int limit) {
+  private Optional<List<MatchedRow>> find(ViewQuery<?, ?> query, Detail detail, int limit) {
     var range = RowCursor.of(query).range();
     if (!range.index().map(call.codec.indexIds::contains).orElse(true)) {
       throw new IllegalArgumentException(
@@ -123,7 +123,7 @@ public final class TableCall<R> {
     return call.find(range, detail, limit);
   }
 
-  private static List<Match> required(Optional<List<Match>> found) {
+  private static List<MatchedRow> required(Optional<List<MatchedRow>> found) {
     HandlerCall.requireLoaded(found.isPresent());
     return found.get();
   }

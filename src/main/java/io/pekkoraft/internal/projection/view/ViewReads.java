@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Row;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
@@ -232,7 +232,7 @@ public final class ViewReads<R> {
             it ->
                 Source.unfoldAsync(
                     Optional.of(RowCursor.of(it)),
-                    rest -> Stages.mapIfPresent(rest, cursor -> part(rows, cursor))))
+                    rest -> CompletionStages.mapIfPresent(rest, cursor -> part(rows, cursor))))
         .mapConcat(part -> part)
         .map(row -> decode(rows, row));
   }

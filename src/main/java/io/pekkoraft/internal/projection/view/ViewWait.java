@@ -3,12 +3,12 @@ package io.pekkoraft.internal.projection.view;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.WaitGoal;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -110,7 +110,7 @@ final class ViewWait {
         .ask(request, stored.timeout().plus(hold))
         .whenComplete(
             (reply, failure) -> {
-              var cause = Causes.unwrapped(failure);
+              var cause = ExceptionCauses.unwrapped(failure);
               if (failure == null) {
                 failing(completedStage(reply).thenCompose(this::onReply));
               } else if (cause instanceof SequenceConflict tooMany) {
@@ -144,7 +144,7 @@ final class ViewWait {
     if (isOnlyGroup()) {
       return finish(goal, state, hasSkipped);
     }
-    var open = goal.openParts(Positions.of(state));
+    var open = goal.openParts(SourcePositions.of(state));
     return stored
         .client()
         .findBacklog(open, goal.upTo(), /* mayBeStale= */ false, stored.timeout())
@@ -231,14 +231,14 @@ final class ViewWait {
   private CompletionStage<Optional<String>> ifAnyIsGivenUp(
       WaitGoal.Event event, ProjectionState state) {
     var reason = "a retired instance has not processed events that may be of this entity";
-    return new Gaps(stored, state.header().generation())
+    return new GapDetector(stored, state.header().buildNumber())
         .hasEventsAfter(state, event.givenUpParts(state), /* mayBeStale= */ false)
         .thenApply(hasEvents -> hasEvents ? Optional.of(reason) : Optional.empty());
   }
 
   /** An event that was swept is in no backlog, even if the projection has not read it. */
   private CompletionStage<Optional<String>> ifAnyIsMissed(ProjectionState state, String reason) {
-    return new Gaps(stored, state.header().generation())
+    return new GapDetector(stored, state.header().buildNumber())
         .lacksSweptEvents(state)
         .thenApply(isMissed -> Optional.of(reason).filter(it -> isMissed));
   }
@@ -278,7 +278,7 @@ final class ViewWait {
     step.whenComplete(
         (done, failure) -> {
           if (failure != null) {
-            result.completeExceptionally(Causes.unwrapped(failure));
+            result.completeExceptionally(ExceptionCauses.unwrapped(failure));
           }
         });
   }

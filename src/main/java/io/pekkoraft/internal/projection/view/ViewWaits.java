@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.projection.view;
 
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import java.time.Duration;
 import java.util.Collection;
@@ -62,9 +62,10 @@ final class ViewWaits {
       throw new IllegalArgumentException(
           "timeout must be positive and at most 30 days, but was " + timeout + ".");
     }
-    var wait = begin.apply(Ask.in(system)::nanoTime);
+    var wait = begin.apply(LocalAsk.in(system)::nanoTime);
     var timer =
-        Timers.once(system.scheduler(), timeout, wait::expire, RaftDispatchers.clients(system));
+        SchedulerTimers.once(
+            system.scheduler(), timeout, wait::expire, RaftDispatchers.clients(system));
     var result = store.forCaller(wait.result);
     result.whenComplete(
         (done, failure) -> {

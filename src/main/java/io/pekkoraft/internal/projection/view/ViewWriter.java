@@ -3,9 +3,9 @@ package io.pekkoraft.internal.projection.view;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.common.values.ValueType;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
@@ -20,7 +20,7 @@ import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.RowKeys;
 import io.pekkoraft.internal.projection.state.RowRange;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
 import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.projection.state.ViewState.Reservation;
@@ -85,7 +85,7 @@ public final class ViewWriter {
    * @param failure of the handler in the first step, or the reason why its changes can't be stored
    */
   public record Result(
-      int steps, List<StoredOffset> offsets, List<Skip> skips, Optional<Throwable> failure) {
+      int steps, List<StoredOffset> offsets, List<SkipRecord> skips, Optional<Throwable> failure) {
     static Result withoutCommit(Optional<Throwable> failure) {
       return new Result(0, List.of(), List.of(), failure);
     }
@@ -147,7 +147,7 @@ public final class ViewWriter {
 
   private CompletionStage<Done> checkSample(RowCodec<?> table, boolean isFromEnd) {
     return run.stored()
-        .read(new SampleRows(run.stored().name(), run.generation(), table.table.name(), isFromEnd))
+        .read(new SampleRows(run.stored().name(), run.buildNumber(), table.table.name(), isFromEnd))
         .thenApplyAsync(
             sample -> {
               codec.indexFailures.update(codec.indexIds, sample.completeIndexes());
@@ -169,7 +169,7 @@ public final class ViewWriter {
   public CompletionStage<Result> commitSome(
       List<? extends Step> steps,
       IntFunction<List<StoredOffset>> offsetsAfter,
-      IntFunction<List<Skip>> skipsBefore) {
+      IntFunction<List<SkipRecord>> skipsBefore) {
     return new Attempts(steps, offsetsAfter, skipsBefore)
         .next()
         .exceptionallyCompose(this::awaitIndex);
@@ -177,7 +177,7 @@ public final class ViewWriter {
 
   /** The run must go on, because it fills the index beside its transactions. */
   private CompletionStage<Result> awaitIndex(Throwable failure) {
-    if (!(Causes.unwrapped(failure) instanceof LoadedRows.IndexIncomplete refusal)) {
+    if (!(ExceptionCauses.unwrapped(failure) instanceof LoadedRows.IndexIncomplete refusal)) {
       return CompletableFuture.failedStage(failure);
     } else if (!hasWaitedForIndex) {
       hasWaitedForIndex = true;
@@ -188,7 +188,7 @@ public final class ViewWriter {
 
   private <T> CompletionStage<T> paused(Duration pause, T result) {
     var elapsed = new CompletableFuture<T>();
-    Timers.once(system.scheduler(), pause, () -> elapsed.complete(result), handlers);
+    SchedulerTimers.once(system.scheduler(), pause, () -> elapsed.complete(result), handlers);
     return elapsed;
   }
 
@@ -203,7 +203,7 @@ public final class ViewWriter {
   private final class Attempts {
     final List<? extends Step> steps;
     final IntFunction<List<StoredOffset>> offsetsAfter;
-    final IntFunction<List<Skip>> skipsBefore;
+    final IntFunction<List<SkipRecord>> skipsBefore;
     final long waitingSince = clock.read().millis();
     int conflicts;
     int attempts;
@@ -211,7 +211,7 @@ public final class ViewWriter {
     Attempts(
         List<? extends Step> steps,
         IntFunction<List<StoredOffset>> offsetsAfter,
-        IntFunction<List<Skip>> skipsBefore) {
+        IntFunction<List<SkipRecord>> skipsBefore) {
       this.steps = steps;
       this.offsetsAfter = offsetsAfter;
       this.skipsBefore = skipsBefore;
@@ -332,7 +332,7 @@ public final class ViewWriter {
             state -> {
               var indexes =
                   state
-                      .in(run.generation())
+                      .in(run.buildNumber())
                       .flatMap(ProjectionState::view)
                       .filter(this::needsBackfill)
                       .map(ViewState::indexes);
@@ -343,7 +343,7 @@ public final class ViewWriter {
                     .write(
                         new Register(
                             stored.name(),
-                            run.generation(),
+                            run.buildNumber(),
                             run.key(),
                             Optional.of(codec.indexIds),
                             List.of()))
@@ -360,14 +360,14 @@ public final class ViewWriter {
               var scan = new Scan(ofAllTables, Detail.VALUES, BACKFILL_ROWS);
 
               return stored
-                  .read(new ScanRows(stored.name(), run.generation(), List.of(scan)))
+                  .read(new ScanRows(stored.name(), run.buildNumber(), List.of(scan)))
                   .thenApply(pages -> pages.get(0))
                   .thenComposeAsync(
                       page ->
                           stored.write(
                               new Backfill(
                                   stored.name(),
-                                  run.generation(),
+                                  run.buildNumber(),
                                   indexes.get().changedAt(),
                                   page.rows().stream().map(this::indexed).toList(),
                                   page.next())),

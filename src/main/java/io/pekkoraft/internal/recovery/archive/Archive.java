@@ -24,8 +24,8 @@ import java.util.zip.GZIPInputStream;
  * Reads and writes the objects of an archive, in a directory or in S3.
  *
  * <pre>
- *   claims/G                    the marker of {@link Generation} G; it contains the random ID
- *   generation-G/ID/segment-N   length of the catalog (4 bytes), {@link Catalog}, {@link Segment}
+ *   claims/G                    the marker of {@link ArchiveGeneration} G; it contains the random ID
+ *   generation-G/ID/segment-N   length of the catalog (4 bytes), {@link ArchiveCatalog}, {@link ArchiveSegment}
  *   generation-G/ID/base-N/     an ordinary backup
  *   generation-G/ID/machines-N/ a backup of only the machine groups; see {@link ArchivedMachines}
  *   drills/N                    the result of a restore drill; see {@link DrillReport}
@@ -84,7 +84,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   // Generations.
 
   /** Creates the marker of a generation. Returns false if another archiver was first. */
-  boolean begin(Generation generation) {
+  boolean begin(ArchiveGeneration generation) {
     return store.create(MARKERS + generation.number(), generation.archiverId().getBytes(UTF_8));
   }
 
@@ -93,16 +93,16 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   /** Reads a marker; empty if it is missing or damaged. */
-  Optional<Generation> generation(int number) {
+  Optional<ArchiveGeneration> generation(int number) {
     return store
         .get(MARKERS + number)
         .map(archiverId -> new String(archiverId, UTF_8))
         .filter(archiverId -> archiverId.matches("\\w+"))
-        .map(archiverId -> new Generation(number, archiverId));
+        .map(archiverId -> new ArchiveGeneration(number, archiverId));
   }
 
   /** Whether the marker is still there. It is not if the location was emptied or unmounted. */
-  boolean has(Generation generation) {
+  boolean has(ArchiveGeneration generation) {
     return generation(generation.number()).equals(Optional.of(generation));
   }
 
@@ -110,7 +110,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
    * Whether no later generation has begun. If so, the next archiver will find all segments that
    * were uploaded before this call, because it searches after it has created its marker.
    */
-  boolean isNewest(Generation generation) {
+  boolean isNewest(ArchiveGeneration generation) {
     return has(generation) && !hasBegun(generation.number() + 1);
   }
 
@@ -121,14 +121,14 @@ public record Archive(ObjectStore store) implements AutoCloseable {
    *
    * @param size of the compressed segment in bytes, without the catalog
    */
-  record StoredSegment(Catalog catalog, Segment segment, int size) {}
+  record StoredSegment(ArchiveCatalog catalog, ArchiveSegment segment, int size) {}
 
-  static byte[] compress(Segment segment) {
+  static byte[] compress(ArchiveSegment segment) {
     return Gzip.compress(RaftCbor.write(segment));
   }
 
   /** Uploads a {@link #compress compressed} segment, under the name that its catalog gives it. */
-  void put(Catalog catalog, byte[] segment) {
+  void put(ArchiveCatalog catalog, byte[] segment) {
     var head = Gzip.compress(RecordJson.write(catalog));
     var length = ByteBuffer.allocate(Integer.BYTES).putInt(head.length).array();
     store.put(
@@ -136,7 +136,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   /** Reads the catalog of a segment, without downloading its writes. */
-  Catalog catalog(String object) {
+  ArchiveCatalog catalog(String object) {
     return read(object, in -> catalogIn(in, object));
   }
 
@@ -159,7 +159,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   private StoredSegment segmentIn(InputStream in, String object) throws IOException {
     var catalog = catalogIn(in, object);
     var content = in.readAllBytes();
-    var segment = RaftCbor.read(Bytes.wrap(decompressed(content, object)), Segment.class);
+    var segment = RaftCbor.read(Bytes.wrap(decompressed(content, object)), ArchiveSegment.class);
     return new StoredSegment(catalog, segment, content.length);
   }
 
@@ -180,7 +180,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  private Catalog catalogIn(InputStream in, String object) throws IOException {
+  private ArchiveCatalog catalogIn(InputStream in, String object) throws IOException {
     var prefix = in.readNBytes(Integer.BYTES);
     var length = prefix.length < Integer.BYTES ? 0 : ByteBuffer.wrap(prefix).getInt();
     var json =
@@ -197,9 +197,9 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   /** A newer format is refused, whether or not it still looks like a catalog. */
-  private static Catalog parse(byte[] json) {
+  private static ArchiveCatalog parse(byte[] json) {
     try {
-      var catalog = RecordJson.read(json, Catalog.class);
+      var catalog = RecordJson.read(json, ArchiveCatalog.class);
       requireSupported(catalog.format());
       return catalog;
     } catch (IllegalArgumentException e) {
@@ -241,8 +241,8 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   /** Empty if the segment is missing or damaged. */
-  Optional<Catalog> catalogIfIntact(String object) {
-    var found = new ArrayList<Catalog>();
+  Optional<ArchiveCatalog> catalogIfIntact(String object) {
+    var found = new ArrayList<ArchiveCatalog>();
     damageOf(() -> found.add(catalog(object)));
     return found.stream().findFirst();
   }

@@ -15,9 +15,9 @@ import java.util.stream.IntStream;
  * @param positions for each group, the last batch that the cut has as a whole
  */
 public record ArchiveCut(
-    ArchivePosition end, Generation generation, int format, List<BatchPosition> positions) {
+    ArchivePosition end, ArchiveGeneration generation, int format, List<BatchPosition> positions) {
 
-  static ArchiveCut endOf(Catalog catalog) {
+  static ArchiveCut endOf(ArchiveCatalog catalog) {
     return new ArchiveCut(
         catalog.end(), catalog.generation(), catalog.format(), catalog.positions());
   }

@@ -38,7 +38,7 @@ final class ArchiveHealth {
       Times times) {
     var status = archiver.status();
     var catalog = status.confirmed();
-    var newest = catalog.flatMap(Catalog::newest);
+    var newest = catalog.flatMap(ArchiveCatalog::newest);
     // The second measure uses the monotonic clock, so a wrong wall clock can't hide an outage.
     var age =
         newest
@@ -60,9 +60,12 @@ final class ArchiveHealth {
   }
 
   private static List<String> warnings(
-      Catalog catalog, Optional<Damage> reported, ArchiveSettings settings, Instant now) {
+      ArchiveCatalog catalog,
+      Optional<ArchiveDamage> reported,
+      ArchiveSettings settings,
+      Instant now) {
     var warnings = new ArrayList<String>();
-    reported.map(Damage::reason).ifPresent(warnings::add);
+    reported.map(ArchiveDamage::reason).ifPresent(warnings::add);
     catalog
         .inventory()
         .lastLoss()
@@ -81,7 +84,7 @@ final class ArchiveHealth {
           "A pass of the archive's scrub takes longer than a week, so damage is found later. Raise"
               + " pekko-raft.event-store.copy-rate.");
     }
-    var delay = Expiry.delay(catalog, settings, now);
+    var delay = ArchiveExpiry.delay(catalog, settings, now);
     if (!delay.isZero()) {
       warnings.add(
           "The archive's expiry is "

@@ -6,9 +6,9 @@ import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
-import io.pekkoraft.internal.core.common.settings.Includes;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.util.Throttle;
@@ -87,7 +87,7 @@ public final class ArchiveNode {
   private final CountDownLatch terminated = new CountDownLatch(1);
 
   /** When a job runs, and how other threads reach it. */
-  private record Runner(Schedule schedule, OffloadedJob mailbox) {
+  private record Runner(RetrySchedule schedule, OffloadedJob mailbox) {
     void hurry() {
       mailbox.execute(schedule::hurry);
     }
@@ -123,7 +123,7 @@ public final class ArchiveNode {
    *
    * @param machines the folder of the newest set of snapshots; empty without machine groups
    */
-  record Archived(Catalog catalog, Optional<String> machines) {}
+  record Archived(ArchiveCatalog catalog, Optional<String> machines) {}
 
   /** The rounds begin when the node is ready. */
   public ArchiveNode(
@@ -216,7 +216,7 @@ public final class ArchiveNode {
   }
 
   private Runner runner(String subject, int maxBackoff) {
-    var schedule = new Schedule(subject, settings.interval(), maxBackoff, clock::nanoTime);
+    var schedule = new RetrySchedule(subject, settings.interval(), maxBackoff, clock::nanoTime);
     return new Runner(schedule, new OffloadedJob(threads));
   }
 
@@ -284,7 +284,7 @@ public final class ArchiveNode {
     }
 
     @Override
-    public void onDamage(Damage damage) {
+    public void onDamage(ArchiveDamage damage) {
       archiver.reportDamage(damage);
       bases.hurry();
     }
@@ -392,7 +392,11 @@ public final class ArchiveNode {
   // The status, and the operator's commands.
 
   private Optional<String> problem() {
-    return segments.failure().or(bases::failure).or(snapshots::failure).map(Causes::reasonOf);
+    return segments
+        .failure()
+        .or(bases::failure)
+        .or(snapshots::failure)
+        .map(ExceptionCauses::reasonOf);
   }
 
   /** Whether the rounds have failed for longer than an election explains. */
@@ -416,8 +420,8 @@ public final class ArchiveNode {
   public static BackupException isOff(ActorSystem<?> system) {
     return new BackupException(
         BackupException.Reason.REFUSED,
-        Includes.isWithoutJournal(system.settings().config())
-            ? "The archive needs the journal. " + Includes.NO_JOURNAL
+        IncludedConfigs.isWithoutJournal(system.settings().config())
+            ? "The archive needs the journal. " + IncludedConfigs.NO_JOURNAL
             : "This node has no archive. Set pekko-raft.archive.location.");
   }
 
@@ -482,11 +486,11 @@ public final class ArchiveNode {
         archive.store() instanceof DirectoryStore
             ? archive.store().absoluteLocation()
             : settings.location(),
-        archiver.status().confirmed().map(Catalog::clusterId));
+        archiver.status().confirmed().map(ArchiveCatalog::clusterId));
   }
 
   /** Passes damage that a command has found to the archiver, which checks the object itself. */
-  public CompletionStage<?> reportDamage(Damage damage) {
+  public CompletionStage<?> reportDamage(ArchiveDamage damage) {
     return cluster.broadcastDamage(damage);
   }
 }

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import java.time.Duration;
 import java.util.Collections;
@@ -38,7 +38,7 @@ final class ArchiveScrub {
   /**
    * How far the last pass has come.
    *
-   * @param beganMillis {@link Catalog#elapsedMillis} at its beginning
+   * @param beganMillis {@link ArchiveCatalog#elapsedMillis} at its beginning
    * @param fullMillis the same for the last full pass; equal to {@code beganMillis} if this is one
    * @param upTo the base backups whose {@link BaseBackup#startSegment} is at most this are still to
    *     be read; 0 when the pass has ended
@@ -53,16 +53,16 @@ final class ArchiveScrub {
     /** A new archive needs no pass yet, because each of its objects has just been read back. */
     private static final Progress NONE = new Progress(0, 0, 0, Optional.empty());
 
-    static Progress of(Catalog catalog) {
+    static Progress of(ArchiveCatalog catalog) {
       return catalog.inventory().scrub().orElse(NONE);
     }
 
-    static Progress beginningAt(Catalog catalog) {
+    static Progress beginningAt(ArchiveCatalog catalog) {
       return new Progress(
           catalog.elapsedMillis(), catalog.elapsedMillis(), Long.MAX_VALUE, Optional.empty());
     }
 
-    Progress shortPassAt(Catalog catalog) {
+    Progress shortPassAt(ArchiveCatalog catalog) {
       return new Progress(catalog.elapsedMillis(), fullMillis, Long.MAX_VALUE, Optional.empty());
     }
 
@@ -74,7 +74,7 @@ final class ArchiveScrub {
       return upTo == 0;
     }
 
-    boolean isFullPassDue(Catalog catalog, ArchiveSettings settings) {
+    boolean isFullPassDue(ArchiveCatalog catalog, ArchiveSettings settings) {
       return catalog.elapsedMillis() - fullMillis >= settings.scrubInterval().toMillis();
     }
 
@@ -113,7 +113,7 @@ final class ArchiveScrub {
   }
 
   /** Whether a pass takes longer than its interval. */
-  static boolean isLate(Catalog catalog, ArchiveSettings settings) {
+  static boolean isLate(ArchiveCatalog catalog, ArchiveSettings settings) {
     var progress = Progress.of(catalog);
     return progress.isFull() && !progress.hasEnded() && progress.isFullPassDue(catalog, settings);
   }
@@ -122,22 +122,22 @@ final class ArchiveScrub {
    * Checks the object that an operator's read has reported. That read has stopped at the first
    * damage, so a new pass looks for more.
    */
-  Optional<Job> checkReported(Catalog catalog) {
+  Optional<BackgroundJob> checkReported(ArchiveCatalog catalog) {
     return archiver.reportedDamage().map(damage -> new Recheck(catalog, damage));
   }
 
-  private final class Recheck implements Job {
-    private final Catalog catalog;
-    private final Damage damage;
-    private final Optional<Job> check;
+  private final class Recheck implements BackgroundJob {
+    private final ArchiveCatalog catalog;
+    private final ArchiveDamage damage;
+    private final Optional<BackgroundJob> check;
 
-    Recheck(Catalog catalog, Damage damage) {
+    Recheck(ArchiveCatalog catalog, ArchiveDamage damage) {
       this.catalog = catalog;
       this.damage = damage;
       this.check = catalog.chains().stream().filter(damage::affects).findFirst().map(this::checkIn);
     }
 
-    private Job checkIn(BackupChain chain) {
+    private BackgroundJob checkIn(BackupChain chain) {
       return damage.isBase()
           ? damageCheck.read(catalog, chain.base(), throttle)
           : this::readSegment;
@@ -150,7 +150,7 @@ final class ArchiveScrub {
 
     @Override
     public Next step() {
-      var next = check.map(Job::step).orElse(Next.END);
+      var next = check.map(BackgroundJob::step).orElse(Next.END);
       if (next.equals(Next.END)) {
         save(catalog, Progress.beginningAt(catalog)).thenRun(() -> archiver.dismiss(damage));
       }
@@ -159,12 +159,12 @@ final class ArchiveScrub {
 
     @Override
     public void close() {
-      check.ifPresent(Job::close);
+      check.ifPresent(BackgroundJob::close);
     }
   }
 
   /** Reads the next portion, if a pass is under way or due. */
-  Optional<Job> advance(Catalog catalog) {
+  Optional<BackgroundJob> advance(ArchiveCatalog catalog) {
     var progress = Progress.of(catalog);
     if (catalog.chains().isEmpty()) {
       return Optional.empty(); // A new base backup comes first.
@@ -179,32 +179,32 @@ final class ArchiveScrub {
   }
 
   /** Works on the newest base backup that the pass has not finished. */
-  private Job portion(Catalog catalog, Progress progress) {
+  private BackgroundJob portion(ArchiveCatalog catalog, Progress progress) {
     return catalog.inventory().bases().stream()
         .filter(it -> it.startSegment() <= progress.upTo())
         .reduce((older, newer) -> newer)
-        .<Job>map(base -> new Portion(catalog, base, progress))
+        .<BackgroundJob>map(base -> new Portion(catalog, base, progress))
         .orElse(() -> endWith(catalog, progress.ended()));
   }
 
-  private CompletableFuture<?> save(Catalog catalog, Progress progress) {
+  private CompletableFuture<?> save(ArchiveCatalog catalog, Progress progress) {
     return archiver.update(catalog.generation(), inventory -> inventory.with(progress));
   }
 
-  private Job.Next endWith(Catalog catalog, Progress progress) {
+  private BackgroundJob.Next endWith(ArchiveCatalog catalog, Progress progress) {
     save(catalog, progress);
-    return Job.Next.END;
+    return BackgroundJob.Next.END;
   }
 
   /** Reads a base backup if that is due, and up to {@link #SEGMENTS_PER_RUN} segments after it. */
-  private final class Portion implements Job {
+  private final class Portion implements BackgroundJob {
     private enum State {
       READING_BASE,
       OPENING_CHAIN,
       READING_SEGMENTS
     }
 
-    private final Catalog catalog;
+    private final ArchiveCatalog catalog;
     private final BaseBackup base;
     private final Progress progress;
     private final Optional<BackupChain> chain;
@@ -216,7 +216,7 @@ final class ArchiveScrub {
     private long lastSegment;
     private int segmentsRead;
 
-    Portion(Catalog catalog, BaseBackup base, Progress progress) {
+    Portion(ArchiveCatalog catalog, BaseBackup base, Progress progress) {
       this.catalog = catalog;
       this.base = base;
       this.progress = progress;

@@ -38,7 +38,7 @@ public final class ArchiveTail implements RestoreSource {
    *
    * @param archivedBytes the size of all segments that the archive has received up to this one
    */
-  public record Step(ArchiveCut cut, Segment segment, long archivedBytes) {
+  public record Step(ArchiveCut cut, ArchiveSegment segment, long archivedBytes) {
 
     /** Passes on the changes of each group that has any. */
     public void apply(BiConsumer<Integer, Mutations> receiver) {
@@ -84,7 +84,7 @@ public final class ArchiveTail implements RestoreSource {
     planner = found;
   }
 
-  private Catalog catalog() {
+  private ArchiveCatalog catalog() {
     return planner.catalog();
   }
 
@@ -126,7 +126,7 @@ public final class ArchiveTail implements RestoreSource {
     var next = Math.max(cut.segment() + 1, catalog().firstSegment());
     return catalog().generations().stream()
         .filter(start -> start.generation().number() > cut.generation().number())
-        .map(Catalog.GenerationStart::firstSegment)
+        .map(ArchiveCatalog.GenerationStart::firstSegment)
         .reduce(next, Math::min);
   }
 

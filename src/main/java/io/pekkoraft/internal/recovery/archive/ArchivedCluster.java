@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.internal.recovery.backup.BackupContent;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Fence;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -20,7 +20,7 @@ interface ArchivedCluster {
 
   /**
    * Whether this node leads the first group, and so should write the archive. If two nodes think
-   * so, the newer {@link Generation} wins.
+   * so, the newer {@link ArchiveGeneration} wins.
    */
   boolean isArchiver();
 
@@ -53,7 +53,7 @@ interface ArchivedCluster {
       List<BacklogReader> backlogs) {}
 
   interface BacklogReader {
-    CompletableFuture<Backlog.Page> read(BatchPosition after, int maxBytes);
+    CompletableFuture<RetainedBatches.Page> read(BatchPosition after, int maxBytes);
   }
 
   /**

@@ -28,20 +28,20 @@ record ArchivedMachines(Archive archive) {
   static final String SEGMENT = "segment.json";
 
   /** The number of the newest set that has a manifest; 0 if there is none. */
-  long lastBegun(Generation generation) {
+  long lastBegun(ArchiveGeneration generation) {
     return NewestSegment.lastExisting(
         number -> archive.has(generation.machines(number) + BackupDirectory.MANIFEST), 0);
   }
 
   /** The folders of a generation's sets, also of unfinished ones, the newest first. */
-  List<String> foldersOf(Generation generation) {
+  List<String> foldersOf(ArchiveGeneration generation) {
     return LongStream.iterate(lastBegun(generation), number -> number > 0, number -> number - 1)
         .mapToObj(generation::machines)
         .toList();
   }
 
   /** The folder of a generation's newest complete set. This downloads nothing. */
-  Optional<String> newestComplete(Generation generation) {
+  Optional<String> newestComplete(ArchiveGeneration generation) {
     return foldersOf(generation).stream()
         .filter(folder -> archive.has(folder + BackupDirectory.CHECKSUMS))
         .findFirst();
@@ -54,7 +54,7 @@ record ArchivedMachines(Archive archive) {
    *     that is some seconds newer than the last segment
    * @param time of {@code end}
    */
-  SavedMachines upTo(Catalog catalog, BaseBackup base, ArchivePosition end, Instant time) {
+  SavedMachines upTo(ArchiveCatalog catalog, BaseBackup base, ArchivePosition end, Instant time) {
     var saved = new SavedMachines();
     var baseFiles = archive.base(base);
     Predicate<StoredSet> precedesBase =
@@ -66,7 +66,7 @@ record ArchivedMachines(Archive archive) {
     var generations =
         catalog.generations().stream()
             .filter(it -> it.firstSegment() <= end.segment())
-            .map(Catalog.GenerationStart::generation)
+            .map(ArchiveCatalog.GenerationStart::generation)
             .toList();
     var sinceBase =
         generations.stream().filter(it -> it.number() >= base.generation().number()).toList();
@@ -79,7 +79,7 @@ record ArchivedMachines(Archive archive) {
 
   /** Offers the suitable sets, the newest first, and returns whether no group is missing then. */
   private boolean offer(
-      List<Generation> generations, Predicate<StoredSet> suits, SavedMachines saved) {
+      List<ArchiveGeneration> generations, Predicate<StoredSet> suits, SavedMachines saved) {
     for (var index = generations.size() - 1; index >= 0; index--) {
       for (var folder : foldersOf(generations.get(index))) {
         var set = open(folder).filter(suits);
@@ -121,7 +121,7 @@ record ArchivedMachines(Archive archive) {
   }
 
   /** Compares the files of all complete sets of a generation with their checksums. */
-  void verify(Generation generation) {
+  void verify(ArchiveGeneration generation) {
     var referenced = new HashSet<String>();
     for (var folder : foldersOf(generation)) {
       // A set to which a later one refers was complete, so its checksums must not be missing.

@@ -14,7 +14,7 @@ import java.util.stream.LongStream;
  * The objects through which a cluster and its standby agree on which of them may accept writes.
  *
  * <pre>
- *   stops/N            a {@link Stop} has begun
+ *   stops/N            a {@link CloseAttempt} has begun
  *   stops/N.final      its {@link FinalSegment}
  *   stops/N.resumed    the cluster accepts writes again, which voids that segment
  *   stops/N.overridden a setting has opened the cluster, even if a standby was promoted
@@ -211,8 +211,8 @@ public record ArchivedStops(Archive archive) {
   // For the cluster.
 
   /** Empty if another node has begun a stop at the same moment. */
-  Optional<Stop> begin(List<PeerId> peers) {
-    var stop = new Stop(newest() + 1, UUID.randomUUID().toString(), peers);
+  Optional<CloseAttempt> begin(List<PeerId> peers) {
+    var stop = new CloseAttempt(newest() + 1, UUID.randomUUID().toString(), peers);
     var isCreated = archive.store().create(FOLDER + stop.number(), RecordJson.write(stop));
     return isCreated ? Optional.of(stop) : Optional.empty();
   }
@@ -225,8 +225,8 @@ public record ArchivedStops(Archive archive) {
   }
 
   /** False if the location was changed or emptied, or is not mounted. */
-  boolean has(Stop stop) {
-    return read(FOLDER + stop.number(), Stop.class).equals(Optional.of(stop));
+  boolean has(CloseAttempt stop) {
+    return read(FOLDER + stop.number(), CloseAttempt.class).equals(Optional.of(stop));
   }
 
   /** The number of the newest stop; 0 if there is none. */
@@ -248,7 +248,7 @@ public record ArchivedStops(Archive archive) {
    * can never succeed with its final segment: the stop had been resumed before this method found no
    * promotion, and a later promotion checks for that after it has created its own object.
    */
-  boolean hasEnded(Stop stop) {
+  boolean hasEnded(CloseAttempt stop) {
     return hasResumedSince(stop.number()) && promotion().isEmpty();
   }
 

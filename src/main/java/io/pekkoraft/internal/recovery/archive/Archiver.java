@@ -2,9 +2,9 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,19 +26,19 @@ import org.jspecify.annotations.Nullable;
  * <em>the archiver</em>: it uploads a segment with the new writes. The other nodes only check that
  * they can read the catalog of that segment.
  *
- * <p>A <em>segment</em> is one uploaded object. It begins with a {@link Catalog}, the table of
- * contents of the whole archive, whose {@link Inventory} lists the base backups and the gaps. A
- * {@link Generation} is a period in which one node writes to a folder of its own. Like a term in
- * Raft, a newer one shuts out a deposed archiver. A <em>refusal</em> is an error which says that
- * the cluster must not write to this location. A {@link BackupChain} is a base backup with the
- * segments that continue it.
+ * <p>A <em>segment</em> is one uploaded object. It begins with a {@link ArchiveCatalog}, the table
+ * of contents of the whole archive, whose {@link ArchiveInventory} lists the base backups and the
+ * gaps. A {@link ArchiveGeneration} is a period in which one node writes to a folder of its own.
+ * Like a term in Raft, a newer one shuts out a deposed archiver. A <em>refusal</em> is an error
+ * which says that the cluster must not write to this location. A {@link BackupChain} is a base
+ * backup with the segments that continue it.
  *
  * <p>A successful upload does not prove that a restore will find the writes. The object may be
  * damaged, or another node may have become the archiver, and continued from the segment before. So
  * a round of the archiver has five steps:
  *
  * <ol>
- *   <li>Make sure that it has a {@link Generation} to write to. A new one needs the {@link
+ *   <li>Make sure that it has a {@link ArchiveGeneration} to write to. A new one needs the {@link
  *       OwnershipCheck}.
  *   <li>Upload the next segment, which the {@link UploadPlanner} provides.
  *   <li>Read the segment back, and check that it continues the previous one.
@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * mailbox. So all methods but {@link #step} and {@link #open} are thread-safe, and none of them
  * waits.
  */
-final class Archiver implements Job {
+final class Archiver implements BackgroundJob {
   /**
    * {@code ctl claim-archive} overrides the ownership check for this long. Without the limit, an
    * unused override could later hide a real fault, such as a missing mount.
@@ -94,7 +94,7 @@ final class Archiver implements Job {
   private final LongSupplier nanoTime;
   private final Executor mailbox;
   private final Runnable onNewGeneration;
-  private final Schedule schedule;
+  private final RetrySchedule schedule;
   private final OwnershipCheck ownershipCheck;
   private final UploadPlanner uploads;
 
@@ -109,7 +109,7 @@ final class Archiver implements Job {
   private CompletableFuture<UploadPlanner.Content> content = new CompletableFuture<>();
 
   /** The generation of {@link State#BEGINNING_GENERATION}. */
-  private Optional<Generation> begun = Optional.empty();
+  private Optional<ArchiveGeneration> begun = Optional.empty();
 
   /** Present from a passed ownership check until this node finds that it may no longer write. */
   private Optional<OwnGeneration> ownGeneration = Optional.empty();
@@ -124,10 +124,10 @@ final class Archiver implements Job {
   private boolean isUrgent;
 
   /** The results of {@link #catchUp} that need a round which has not begun yet. */
-  private final List<CompletableFuture<Catalog>> awaitingNextRound = new ArrayList<>();
+  private final List<CompletableFuture<ArchiveCatalog>> awaitingNextRound = new ArrayList<>();
 
   /** Those that the current round serves. */
-  private final List<CompletableFuture<Catalog>> awaitingThisRound = new ArrayList<>();
+  private final List<CompletableFuture<ArchiveCatalog>> awaitingThisRound = new ArrayList<>();
 
   /** Null until {@link #open} has succeeded. */
   private volatile @Nullable LastSeenSegment lastSeen;
@@ -138,17 +138,17 @@ final class Archiver implements Job {
   /** The last report of damage that is not checked yet; null if there is none. */
   private final AtomicReference<DamageReport> damageReport = new AtomicReference<>();
 
-  private record DamageReport(Damage damage, long nanos) {}
+  private record DamageReport(ArchiveDamage damage, long nanos) {}
 
   /** A request of {@link #update}, and its result. */
-  private record Change(UnaryOperator<Inventory> edit, CompletableFuture<Void> recorded) {}
+  private record Change(UnaryOperator<ArchiveInventory> edit, CompletableFuture<Void> recorded) {}
 
   /** The generation that this node writes, and how far it has come. */
   private static final class OwnGeneration {
-    final Generation generation;
+    final ArchiveGeneration generation;
 
     /** The catalog that the next segment continues. At first, that of an earlier generation. */
-    Catalog catalog;
+    ArchiveCatalog catalog;
 
     /**
      * An upload that has begun, and is not confirmed. A request that has timed out may still reach
@@ -165,7 +165,7 @@ final class Archiver implements Job {
     /** Whether the next generation should begin as soon as the changes are recorded. */
     boolean isEnding;
 
-    OwnGeneration(Generation generation, Catalog catalog) {
+    OwnGeneration(ArchiveGeneration generation, ArchiveCatalog catalog) {
       this.generation = generation;
       this.catalog = catalog;
     }
@@ -175,7 +175,7 @@ final class Archiver implements Job {
     }
 
     /** Returns the catalog with all changes so far, for the next segment. */
-    Catalog planChanges() {
+    ArchiveCatalog planChanges() {
       var inventory = catalog.inventory();
       for (var change : changes) {
         inventory = change.edit().apply(inventory);
@@ -194,7 +194,7 @@ final class Archiver implements Job {
   /**
    * The clocks, randomness and sizes that a simulation replaces.
    *
-   * @param newArchiverId returns a random {@link Generation#archiverId}
+   * @param newArchiverId returns a random {@link ArchiveGeneration#archiverId}
    * @param segmentBytes a segment ends at about this size before compression
    */
   record Environment(
@@ -214,7 +214,7 @@ final class Archiver implements Job {
       Supplier<LastSeenSegment> readLastSeen,
       Duration interval,
       Environment environment,
-      Schedule schedule,
+      RetrySchedule schedule,
       Executor mailbox,
       Runnable onNewGeneration) {
     this.archive = archive;
@@ -305,7 +305,8 @@ final class Archiver implements Job {
 
   /** Only the archiver's own failure is for the other nodes to show. */
   private Next fail(Throwable error) {
-    var problem = new ArchiveReport.Problem(Causes.reasonOf(error), Archive.isRefusal(error));
+    var problem =
+        new ArchiveReport.Problem(ExceptionCauses.reasonOf(error), Archive.isRefusal(error));
     status = status.withProblem(Optional.of(problem).filter(it -> cluster.isArchiver()));
     if (problem.isRefusal()) {
       status = status.withRefusal((BackupException) error);
@@ -383,7 +384,7 @@ final class Archiver implements Job {
     var own = ownGeneration.orElseThrow();
     UploadPlanner.Upload upload;
     try {
-      upload = uploads.uploadOf(own.generation, Stages.await(content));
+      upload = uploads.uploadOf(own.generation, CompletionStages.await(content));
     } catch (SegmentBuilder.MissingBatch missing) {
       content = uploads.skipOrThrow(own.planChanges(), missing);
       return Next.when(content);
@@ -439,15 +440,15 @@ final class Archiver implements Job {
   }
 
   /** Downloads the new segment, and checks that it continues the last one, as a restore does. */
-  private void readBack(Catalog written, Catalog before) {
+  private void readBack(ArchiveCatalog written, ArchiveCatalog before) {
     var object = written.segmentId().object();
     var stored = archive.segment(object);
     var skipsWrites =
-        written.inventory().gaps().contains(Inventory.Gap.permanentAfter(before.end()))
+        written.inventory().gaps().contains(ArchiveInventory.Gap.permanentAfter(before.end()))
             || before.startsNewChain();
     var linked = stored.segment().after(skipsWrites ? written.positions() : before.positions());
     if (!stored.catalog().equals(written)
-        || !linked.map(Segment::positions).equals(Optional.of(written.positions()))) {
+        || !linked.map(ArchiveSegment::positions).equals(Optional.of(written.positions()))) {
       throw archive.damaged(object + " is read back with other content");
     }
   }
@@ -456,7 +457,7 @@ final class Archiver implements Job {
    * Step 5, which each node takes. The record on disk comes first: without it, a restarted node
    * could take a lost archive for a new one, although the backlog is already gone.
    */
-  private void confirm(Catalog catalog) {
+  private void confirm(ArchiveCatalog catalog) {
     lastSeen.advanceTo(catalog.segmentId());
     reportedDamage().filter(it -> !it.affectsAnyChainOf(catalog)).ifPresent(this::dismiss);
     status = status.withConfirmed(catalog, nanoTime.getAsLong());
@@ -487,7 +488,7 @@ final class Archiver implements Job {
   /** False for the confirmed segment, and for an older one that a deposed archiver reports. */
   private boolean needsConfirmation(SegmentId written) {
     return lastSeen.segmentId().map(seen -> seen.compareTo(written) <= 0).orElse(true)
-        && !status.confirmed().map(Catalog::segmentId).equals(Optional.of(written));
+        && !status.confirmed().map(ArchiveCatalog::segmentId).equals(Optional.of(written));
   }
 
   private BackupException notVisibleHere(String object) {
@@ -511,7 +512,8 @@ final class Archiver implements Job {
    * @param generation the generation in which the caller has found the reason for the change
    * @return completes when a confirmed segment has the change; fails if the generation ends first
    */
-  CompletableFuture<Void> update(Generation generation, UnaryOperator<Inventory> edit) {
+  CompletableFuture<Void> update(
+      ArchiveGeneration generation, UnaryOperator<ArchiveInventory> edit) {
     return request(
         () -> {
           var change = new Change(edit, new CompletableFuture<>());
@@ -525,14 +527,14 @@ final class Archiver implements Job {
   CompletableFuture<?> pendingChanges() {
     return request(
         () ->
-            Stages.all(
+            CompletionStages.all(
                 ownGeneration.stream()
                     .flatMap(own -> own.changes.stream().map(Change::recorded))
                     .toList()));
   }
 
   /** Ends this node's generation, and runs a round in a new one. Returns as {@link #catchUp}. */
-  CompletableFuture<Catalog> beginGeneration(Generation after) {
+  CompletableFuture<ArchiveCatalog> beginGeneration(ArchiveGeneration after) {
     return request(
         () -> {
           own(after).isEnding = true;
@@ -541,7 +543,7 @@ final class Archiver implements Job {
   }
 
   /** A background task can take hours, in which another node may become the archiver. */
-  private OwnGeneration own(Generation generation) {
+  private OwnGeneration own(ArchiveGeneration generation) {
     return ownGeneration
         .filter(it -> it.generation.equals(generation))
         .orElseThrow(Archiver::generationHasEnded);
@@ -552,7 +554,7 @@ final class Archiver implements Job {
    *
    * @throws CancellationException unless this node still writes the generation
    */
-  Catalog requireWriting(Generation generation) {
+  ArchiveCatalog requireWriting(ArchiveGeneration generation) {
     return catalogIfWriting()
         .filter(it -> it.generation().equals(generation) && cluster.isArchiver())
         .orElseThrow(Archiver::generationHasEnded);
@@ -612,7 +614,7 @@ final class Archiver implements Job {
    * @return a confirmed catalog whose segments have all writes that were acknowledged before this
    *     call. It fails at the end of a round that has failed, or in which this node has not written
    */
-  CompletableFuture<Catalog> catchUp() {
+  CompletableFuture<ArchiveCatalog> catchUp() {
     return request(
         () -> {
           isUrgent = true;
@@ -620,20 +622,20 @@ final class Archiver implements Job {
         });
   }
 
-  private CompletableFuture<Catalog> nextRound() {
-    var result = new CompletableFuture<Catalog>();
+  private CompletableFuture<ArchiveCatalog> nextRound() {
+    var result = new CompletableFuture<ArchiveCatalog>();
     awaitingNextRound.add(result);
     schedule.hurry();
     return result;
   }
 
   /** Keeps damage that an operator's read has found, until the {@link ArchiveScrub} checks it. */
-  void reportDamage(Damage damage) {
+  void reportDamage(ArchiveDamage damage) {
     damageReport.set(new DamageReport(damage, nanoTime.getAsLong()));
   }
 
   /** The last reported damage, as long as the catalog counts on the damaged object. */
-  Optional<Damage> reportedDamage() {
+  Optional<ArchiveDamage> reportedDamage() {
     var now = status;
     return Optional.ofNullable(damageReport.get())
         .filter(
@@ -645,7 +647,7 @@ final class Archiver implements Job {
   }
 
   /** Forgets damage that has been checked, unless other damage was reported meanwhile. */
-  void dismiss(Damage checked) {
+  void dismiss(ArchiveDamage checked) {
     damageReport.updateAndGet(it -> it != null && it.damage().equals(checked) ? null : it);
   }
 
@@ -656,7 +658,7 @@ final class Archiver implements Job {
   }
 
   /** The confirmed catalog, if this node is the archiver and has written it. */
-  Optional<Catalog> catalogIfWriting() {
+  Optional<ArchiveCatalog> catalogIfWriting() {
     return status.catalogIfWriting();
   }
 

@@ -24,7 +24,7 @@ import java.util.Optional;
  *     that the alert for a failed drill does not end
  */
 record ArchiverStatus(
-    Optional<Catalog> confirmed,
+    Optional<ArchiveCatalog> confirmed,
     long confirmedNanos,
     boolean isWriting,
     Optional<String> archiverId,
@@ -43,11 +43,11 @@ record ArchiverStatus(
         Optional.empty());
   }
 
-  Optional<Catalog> catalogIfWriting() {
+  Optional<ArchiveCatalog> catalogIfWriting() {
     return confirmed.filter(it -> isWriting);
   }
 
-  ArchiverStatus withConfirmed(Catalog catalog, long nanos) {
+  ArchiverStatus withConfirmed(ArchiveCatalog catalog, long nanos) {
     var drill = catalog.inventory().lastDrill().or(() -> lastDrill);
     return new ArchiverStatus(
         Optional.of(catalog), nanos, isWriting, archiverId, problem, Optional.empty(), drill);

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.recovery.archive;
 
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -18,26 +18,26 @@ import java.util.concurrent.CompletableFuture;
  *   <li>{@link MissingObjectCheck} looks for deleted objects.
  *   <li>{@link DrillReportTask} takes the results of restore drills into the catalog.
  *   <li>{@link BaseBackupTask} takes a base backup.
- *   <li>{@link Expiry} deletes what the retention no longer needs.
+ *   <li>{@link ArchiveExpiry} deletes what the retention no longer needs.
  *   <li>{@link ArchiveScrub#advance} reads a part of the archive to find bit rot.
  * </ol>
  *
- * <p>A task reads from the {@link Catalog} what is due, and stores its result there with {@link
- * Archiver#update}. So the next archiver continues after a failover. On the other nodes, the tasks
- * do nothing.
+ * <p>A task reads from the {@link ArchiveCatalog} what is due, and stores its result there with
+ * {@link Archiver#update}. So the next archiver continues after a failover. On the other nodes, the
+ * tasks do nothing.
  *
  * <p>If a task fails, the others still run, and the run then counts as failed. A task ends the run
  * quietly with a {@link CancellationException}, for example when this node is no longer the
  * archiver.
  */
-final class BackgroundTasks implements Job {
+final class BackgroundTasks implements BackgroundJob {
   /** Finds out what is due. */
   interface Task {
     /**
      * Returns the steps of the work, which may throw. If it is empty, nothing is due, and the task
      * must not have changed the catalog.
      */
-    Optional<Job> begin(Catalog catalog);
+    Optional<BackgroundJob> begin(ArchiveCatalog catalog);
   }
 
   private enum State {
@@ -52,7 +52,7 @@ final class BackgroundTasks implements Job {
   }
 
   private final Archiver archiver;
-  private final Schedule schedule;
+  private final RetrySchedule schedule;
   private final List<Task> tasks;
 
   private State state = State.WAITING;
@@ -61,7 +61,7 @@ final class BackgroundTasks implements Job {
   private final Deque<Task> remaining = new ArrayDeque<>();
 
   /** Present in the state {@link State#WORKING}. */
-  private Optional<Job> work = Optional.empty();
+  private Optional<BackgroundJob> work = Optional.empty();
 
   private CompletableFuture<?> recording = new CompletableFuture<>();
 
@@ -77,7 +77,7 @@ final class BackgroundTasks implements Job {
       Archiver archiver,
       ArchiveSettings settings,
       Archiver.Environment environment,
-      Schedule schedule,
+      RetrySchedule schedule,
       Throttle throttle) {
     this.archiver = archiver;
     this.schedule = schedule;
@@ -89,7 +89,7 @@ final class BackgroundTasks implements Job {
             new MissingObjectCheck(archive, archiver, damageCheck, environment.nanoTime()),
             new DrillReportTask(archive, archiver),
             new BaseBackupTask(archive, cluster, archiver, settings, environment.clock(), throttle),
-            new Expiry(archive, archiver, damageCheck, settings, throttle),
+            new ArchiveExpiry(archive, archiver, damageCheck, settings, throttle),
             scrub::advance);
   }
 
@@ -146,6 +146,6 @@ final class BackgroundTasks implements Job {
   public void close() {
     var ended = work;
     work = Optional.empty();
-    ended.ifPresent(Job::close);
+    ended.ifPresent(BackgroundJob::close);
   }
 }

@@ -15,11 +15,12 @@ import java.util.Optional;
  * @param generation the generation in whose folder it lies
  * @param attempt its number in that folder
  * @param startSegment the first segment that may have writes which the backup lacks
- * @param bytesBefore {@link Catalog#bytes} before that segment
+ * @param bytesBefore {@link ArchiveCatalog#bytes} before that segment
  * @param offset the backup has no write above this offset
  * @param first the earliest position whose time it restores; empty until a segment that lists it
  *     has reached {@code offset}
- * @param elapsedMillis {@link Catalog#elapsedMillis} at {@code first}, from which its age counts
+ * @param elapsedMillis {@link ArchiveCatalog#elapsedMillis} at {@code first}, from which its age
+ *     counts
  * @param time when it was complete, by a clock that may have been wrong
  * @param drill the result of its last restore drill
  * @param isMissing whether restores can't use it, because a file is missing or damaged. That ends
@@ -28,7 +29,7 @@ import java.util.Optional;
  *     repaired. It implies {@code isMissing}
  */
 record BaseBackup(
-    @JsonProperty("claim") Generation generation,
+    @JsonProperty("claim") ArchiveGeneration generation,
     long attempt,
     long startSegment,
     long bytesBefore,

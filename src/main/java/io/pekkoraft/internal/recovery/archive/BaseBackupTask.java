@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import java.time.Duration;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   private final Throttle throttle;
 
   /** The generation that {@code attempts} counts for. */
-  private Optional<Generation> attemptsIn = Optional.empty();
+  private Optional<ArchiveGeneration> attemptsIn = Optional.empty();
 
   /**
    * The number of backups begun in that generation. Each gets a new folder, even after a failure.
@@ -66,12 +66,12 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   }
 
   @Override
-  public Optional<Job> begin(Catalog catalog) {
+  public Optional<BackgroundJob> begin(ArchiveCatalog catalog) {
     if (archiver.status().problem().isPresent()) {
       return Optional.empty();
     } else if (!isDue(catalog)) {
       return isTooLong(catalog.segmentId())
-          ? Optional.of(new AfterNewGeneration(catalog, first -> () -> Job.Next.END))
+          ? Optional.of(new AfterNewGeneration(catalog, first -> () -> BackgroundJob.Next.END))
           : Optional.empty();
     }
     // Expiry deletes whole generations, so a base backup should be at the beginning of one.
@@ -91,13 +91,13 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   }
 
   /** Waits for the first segment of a new generation, and then runs the work for its catalog. */
-  private final class AfterNewGeneration implements Job {
-    private final Generation former;
-    private final CompletableFuture<Catalog> round;
-    private final Function<Catalog, Job> begin;
-    private Optional<Job> work = Optional.empty();
+  private final class AfterNewGeneration implements BackgroundJob {
+    private final ArchiveGeneration former;
+    private final CompletableFuture<ArchiveCatalog> round;
+    private final Function<ArchiveCatalog, BackgroundJob> begin;
+    private Optional<BackgroundJob> work = Optional.empty();
 
-    AfterNewGeneration(Catalog catalog, Function<Catalog, Job> begin) {
+    AfterNewGeneration(ArchiveCatalog catalog, Function<ArchiveCatalog, BackgroundJob> begin) {
       this.former = catalog.generation();
       this.round = archiver.beginGeneration(former);
       this.begin = begin;
@@ -111,12 +111,12 @@ final class BaseBackupTask implements BackgroundTasks.Task {
         // If the round has failed, the archiver reports that, and the next run tries again.
         work = archiver.catalogIfWriting().filter(it -> !it.generation().equals(former)).map(begin);
       }
-      return work.map(Job::step).orElse(Next.END);
+      return work.map(BackgroundJob::step).orElse(Next.END);
     }
 
     @Override
     public void close() {
-      work.ifPresent(Job::close);
+      work.ifPresent(BackgroundJob::close);
     }
   }
 
@@ -124,8 +124,9 @@ final class BaseBackupTask implements BackgroundTasks.Task {
    * True unless a usable base backup is newer than the last gap, loss and request, and not
    * outdated. Any loss counts, because a location that has lost one object may have lost more.
    */
-  private boolean isDue(Catalog catalog) {
-    long lossMillis = catalog.inventory().lastLoss().map(Inventory.Loss::elapsedMillis).orElse(0L);
+  private boolean isDue(ArchiveCatalog catalog) {
+    long lossMillis =
+        catalog.inventory().lastLoss().map(ArchiveInventory.Loss::elapsedMillis).orElse(0L);
     return catalog.inventory().bases().stream()
         .filter(base -> !base.isMissing() && catalog.inventory().gapAfter(base).isEmpty())
         .reduce((older, newer) -> newer)
@@ -135,7 +136,7 @@ final class BaseBackupTask implements BackgroundTasks.Task {
         .orElse(true);
   }
 
-  private boolean isOutdated(BaseBackup base, Catalog catalog) {
+  private boolean isOutdated(BaseBackup base, ArchiveCatalog catalog) {
     var now = clock.read();
     // An early base backup does no harm, so either measure of time suffices.
     var ageMillis =
@@ -155,7 +156,7 @@ final class BaseBackupTask implements BackgroundTasks.Task {
     return sizes.computeIfAbsent(base.folder(), folder -> archive.base(base).info().bytes());
   }
 
-  private Job upload(Catalog before) {
+  private BackgroundJob upload(ArchiveCatalog before) {
     return new BaseUpload(
         archive,
         cluster,
@@ -166,7 +167,7 @@ final class BaseBackupTask implements BackgroundTasks.Task {
         () -> nextAttempt(before.generation()));
   }
 
-  private long nextAttempt(Generation generation) {
+  private long nextAttempt(ArchiveGeneration generation) {
     attempts = attemptsIn.equals(Optional.of(generation)) ? attempts + 1 : 1;
     attemptsIn = Optional.of(generation);
     return attempts;

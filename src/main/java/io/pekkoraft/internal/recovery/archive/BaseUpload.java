@@ -2,9 +2,9 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Job;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import io.pekkoraft.internal.recovery.backup.BackupContent;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  * Takes one base backup, a chunk in each step, and adds it to the catalog. A step throws if the
  * backup fails, or if this node no longer writes its generation; {@link #close} then deletes it.
  */
-final class BaseUpload implements Job {
+final class BaseUpload implements BackgroundJob {
   private enum State {
     /** For the {@link #cut}. */
     OPENING_CUT,
@@ -43,7 +43,7 @@ final class BaseUpload implements Job {
   private final Archiver archiver;
   private final ClusterClock clock;
   private final Throttle throttle;
-  private final Catalog before;
+  private final ArchiveCatalog before;
   private final LongSupplier nextAttempt;
   private final CompletableFuture<? extends BackupContent> cut;
 
@@ -70,7 +70,7 @@ final class BaseUpload implements Job {
       Archiver archiver,
       ClusterClock clock,
       Throttle throttle,
-      Catalog before,
+      ArchiveCatalog before,
       LongSupplier nextAttempt) {
     this.archive = archive;
     this.cluster = cluster;
@@ -159,7 +159,7 @@ final class BaseUpload implements Job {
             attempt,
             before.end().segment() + 1,
             before.bytes(),
-            Stages.await(offset),
+            CompletionStages.await(offset),
             Optional.empty(),
             0,
             Instant.ofEpochMilli(clock.baselineMicros() / 1000),
@@ -184,7 +184,7 @@ final class BaseUpload implements Job {
     }
   }
 
-  /** The manifest stays, so that {@link Expiry} can find what remains. */
+  /** The manifest stays, so that {@link ArchiveExpiry} can find what remains. */
   private void discard() {
     try {
       archive.store().delete(folder() + BackupDirectory.CHECKSUMS);

@@ -48,7 +48,7 @@ interface ClosingNodes {
   boolean isThisNode(Report report);
 
   /** Completes when all these nodes are durably closed. */
-  CompletableFuture<List<Report>> close(List<Report> nodes, Stop stop);
+  CompletableFuture<List<Report>> close(List<Report> nodes, CloseAttempt stop);
 
   /**
    * Whether these closed nodes lead all event groups, and have committed all that they accepted.

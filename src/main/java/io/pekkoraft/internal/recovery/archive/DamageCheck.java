@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import java.util.Optional;
@@ -31,27 +31,27 @@ final class DamageCheck {
     this.archiver = archiver;
   }
 
-  void checkFilesExist(Catalog catalog, BaseBackup base) {
+  void checkFilesExist(ArchiveCatalog catalog, BaseBackup base) {
     check(catalog, () -> archive.base(base), () -> inventory -> inventory.withMissing(base, true));
   }
 
   /** Checks a base backup with the caller's own read. */
-  boolean checkBase(Catalog catalog, BaseBackup base, Runnable read) {
+  boolean checkBase(ArchiveCatalog catalog, BaseBackup base, Runnable read) {
     return check(catalog, read, () -> lossOf(base));
   }
 
-  private UnaryOperator<Inventory> lossOf(BaseBackup base) {
+  private UnaryOperator<ArchiveInventory> lossOf(BaseBackup base) {
     return archive.hasAllFilesOf(base)
         ? inventory -> inventory.withDamaged(base)
         : inventory -> inventory.withMissing(base, true);
   }
 
-  Reading read(Catalog catalog, BaseBackup base, Throttle throttle) {
+  Reading read(ArchiveCatalog catalog, BaseBackup base, Throttle throttle) {
     return new Reading(catalog, base, throttle);
   }
 
   /** Compares all files of a base backup with their checksums, a chunk in each step. */
-  final class Reading implements Job {
+  final class Reading implements BackgroundJob {
     private enum State {
       FIRST_READ,
       SECOND_READ,
@@ -59,7 +59,7 @@ final class DamageCheck {
       LOST
     }
 
-    private final Catalog catalog;
+    private final ArchiveCatalog catalog;
     private final BaseBackup base;
     private final Throttle throttle;
     private State state = State.FIRST_READ;
@@ -67,7 +67,7 @@ final class DamageCheck {
     /** Empty at the beginning of each read. */
     private Optional<BackupDirectory.Verification> files = Optional.empty();
 
-    private Reading(Catalog catalog, BaseBackup base, Throttle throttle) {
+    private Reading(ArchiveCatalog catalog, BaseBackup base, Throttle throttle) {
       this.catalog = catalog;
       this.base = base;
       this.throttle = throttle;
@@ -125,7 +125,7 @@ final class DamageCheck {
     }
   }
 
-  boolean checkSegment(Catalog catalog, long segment) {
+  boolean checkSegment(ArchiveCatalog catalog, long segment) {
     return checkSegment(catalog, segment, () -> archive.segment(catalog.objectOf(segment)));
   }
 
@@ -133,13 +133,13 @@ final class DamageCheck {
    * Checks a segment with the caller's own read, which may also find that it does not continue the
    * previous one.
    */
-  boolean checkSegment(Catalog catalog, long segment, Runnable read) {
+  boolean checkSegment(ArchiveCatalog catalog, long segment, Runnable read) {
     return check(
         catalog,
         read,
         () -> {
           var isMissing = !archive.hasIntactSegment(catalog.objectOf(segment));
-          var gap = new Inventory.Gap(endBefore(catalog, segment), isMissing);
+          var gap = new ArchiveInventory.Gap(endBefore(catalog, segment), isMissing);
           return inventory -> inventory.with(gap);
         });
   }
@@ -148,16 +148,18 @@ final class DamageCheck {
    * The end of the previous segment. If that is lost too, its number suffices, because no restore
    * gets this far.
    */
-  private ArchivePosition endBefore(Catalog catalog, long segment) {
+  private ArchivePosition endBefore(ArchiveCatalog catalog, long segment) {
     return Optional.of(segment - 1)
         .filter(before -> before >= catalog.firstSegment())
         .flatMap(before -> archive.catalogIfIntact(catalog.objectOf(before)))
-        .map(Catalog::end)
+        .map(ArchiveCatalog::end)
         .orElse(new ArchivePosition(segment - 1, 0, 0));
   }
 
   private boolean check(
-      Catalog catalog, Runnable read, Supplier<UnaryOperator<Inventory>> recordDamage) {
+      ArchiveCatalog catalog,
+      Runnable read,
+      Supplier<UnaryOperator<ArchiveInventory>> recordDamage) {
     if (Archive.damageOf(read).isEmpty()) {
       return true;
     }
@@ -167,15 +169,16 @@ final class DamageCheck {
     return damage.isEmpty();
   }
 
-  private void requireMarker(Catalog catalog) {
+  private void requireMarker(ArchiveCatalog catalog) {
     if (!archive.has(catalog.generation())) {
       throw new CancellationException("The archive has vanished.");
     }
   }
 
-  private void record(Catalog catalog, BackupException damage, UnaryOperator<Inventory> change) {
+  private void record(
+      ArchiveCatalog catalog, BackupException damage, UnaryOperator<ArchiveInventory> change) {
     LOG.error("{}", damage.getMessage());
-    var loss = new Inventory.Loss(damage.getMessage(), catalog.elapsedMillis());
+    var loss = new ArchiveInventory.Loss(damage.getMessage(), catalog.elapsedMillis());
     archiver.update(catalog.generation(), inventory -> change.apply(inventory).with(loss));
   }
 }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * @param damage the object that was damaged or missing, if that was the reason
  */
 record DrillReport(
-    Optional<String> base, Instant time, Optional<String> failure, Optional<Damage> damage) {
+    Optional<String> base, Instant time, Optional<String> failure, Optional<ArchiveDamage> damage) {
   private static final Logger LOG = LoggerFactory.getLogger(DrillReport.class);
 
   static String objectOf(long number) {

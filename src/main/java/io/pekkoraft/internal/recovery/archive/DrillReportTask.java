@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.recovery.archive;
 
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -20,7 +20,7 @@ final class DrillReportTask implements BackgroundTasks.Task {
   private final Archiver archiver;
 
   /** The generation for which {@code copied} is valid. A new one may be in an emptied location. */
-  private Optional<Generation> generation = Optional.empty();
+  private Optional<ArchiveGeneration> generation = Optional.empty();
 
   /** The number of the last report that the catalog is known to have. */
   private long copied;
@@ -31,7 +31,7 @@ final class DrillReportTask implements BackgroundTasks.Task {
   }
 
   @Override
-  public Optional<Job> begin(Catalog catalog) {
+  public Optional<BackgroundJob> begin(ArchiveCatalog catalog) {
     var current = Optional.of(catalog.generation());
     if (generation.equals(current) && !archive.has(DrillReport.objectOf(copied + 1))) {
       return Optional.empty();
@@ -54,11 +54,11 @@ final class DrillReportTask implements BackgroundTasks.Task {
     return Optional.of(
         () -> {
           pending.forEach(report -> copy(report, catalog.generation()));
-          return Job.Next.END;
+          return BackgroundJob.Next.END;
         });
   }
 
-  private void copy(DrillReport report, Generation own) {
+  private void copy(DrillReport report, ArchiveGeneration own) {
     report.failure().ifPresent(reason -> LOG.error("A restore drill has failed. {}", reason));
     report.damage().ifPresent(archiver::reportDamage);
     archiver.update(

@@ -4,8 +4,8 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job.Next;
+import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.WriteGate;
 import io.pekkoraft.internal.recovery.backup.NodeFile;
@@ -116,7 +116,8 @@ public final class DurableWriteGate {
    * @param overridden a stop that the setting has ended, and whose final segment this node must
    *     still void in the archive
    */
-  record Mark(Optional<Stop> stop, Optional<String> promotion, Optional<Stop> overridden) {
+  record Mark(
+      Optional<CloseAttempt> stop, Optional<String> promotion, Optional<CloseAttempt> overridden) {
     static final Mark NONE = new Mark(Optional.empty(), Optional.empty(), Optional.empty());
 
     State state() {
@@ -126,7 +127,7 @@ public final class DurableWriteGate {
       return stop.isPresent() ? State.CLOSED : State.OPEN;
     }
 
-    Mark withOverridden(Optional<Stop> next) {
+    Mark withOverridden(Optional<CloseAttempt> next) {
       return new Mark(stop, promotion, next);
     }
   }
@@ -215,7 +216,7 @@ public final class DurableWriteGate {
    *
    * @throws IllegalStateException if it does not take part in this stop
    */
-  void closeFor(Stop stop) {
+  void closeFor(CloseAttempt stop) {
     if (!isEnabled) {
       throw new IllegalStateException("Each node needs pekko-raft.archive.final-segment = on.");
     }
@@ -236,7 +237,7 @@ public final class DurableWriteGate {
       problem = Optional.empty();
     } catch (BackupException | UncheckedIOException e) {
       var isNews = problem.isEmpty();
-      problem = Optional.of(Causes.reasonOf(e));
+      problem = Optional.of(ExceptionCauses.reasonOf(e));
       if (isNews && state() != State.OPEN) {
         LOG.warn("{}", refusal());
       }
@@ -280,7 +281,7 @@ public final class DurableWriteGate {
     }
   }
 
-  private void followStop(ArchivedStops archived, Stop stop) {
+  private void followStop(ArchivedStops archived, CloseAttempt stop) {
     if (!archived.has(stop)) {
       throw otherLocation(archived);
     }
@@ -335,7 +336,7 @@ public final class DurableWriteGate {
     if (state() == State.OPEN) {
       gate.open();
     } else {
-      gate.close(refusal(), mark.stop().map(Stop::peers).orElse(List.of()));
+      gate.close(refusal(), mark.stop().map(CloseAttempt::peers).orElse(List.of()));
     }
     whyNotReady = gate.refusal().filter(it -> state().hasPromotion);
   }

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Measures the time that counts for the retention ({@link Catalog#elapsedMillis}). It may be slow,
- * but must not be fast, or backups would be deleted early.
+ * Measures the time that counts for the retention ({@link ArchiveCatalog#elapsedMillis}). It may be
+ * slow, but must not be fast, or backups would be deleted early.
  *
  * <p>A wall clock can jump, and so can the monotonic clock of a virtual machine. So this class
  * reads the monotonic clock, and counts at most the interval plus 2 minutes between two rounds.

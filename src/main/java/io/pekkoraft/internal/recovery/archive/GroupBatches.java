@@ -2,26 +2,28 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.replica.Mutations.Stamp;
+import io.pekkoraft.internal.store.replica.Mutations.WriteMarker;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The consecutive batches that a {@link Segment} has of one group.
+ * The consecutive batches that a {@link ArchiveSegment} has of one group.
  *
  * @param start the position before the first batch. If it is batch 900, the list begins with 901.
  *     The running hash after each batch follows from its hash
  */
 record GroupBatches(BatchPosition start, List<Mutations> batches) {
-  Stream<Stamp> stamps() {
-    return batches.stream().flatMap(batch -> batch.stamps().stream());
+  Stream<WriteMarker> writeMarkers() {
+    return batches.stream().flatMap(batch -> batch.writeMarkers().stream());
   }
 
   /** The first batches, as long as no write that ends in them goes beyond the offset. */
   List<Mutations> wholeThrough(long offset) {
     return batches.stream()
-        .takeWhile(batch -> batch.stamps().stream().allMatch(stamp -> stamp.last() <= offset))
+        .takeWhile(
+            batch ->
+                batch.writeMarkers().stream().allMatch(writeMarker -> writeMarker.last() <= offset))
         .toList();
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import java.time.Duration;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * Asks for rounds until the archive has all writes that this node has applied. A node that stops in
  * order runs it, so that its data directory is not the only place of its last writes.
  */
-final class LastUpload implements Job {
+final class LastUpload implements BackgroundJob {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private final Archive archive;
@@ -66,14 +66,14 @@ final class LastUpload implements Job {
    * Whether a restore from a catalog has all applied writes. It may lack batches that hold only the
    * writer's bookkeeping, because the rounds themselves cause such batches.
    */
-  private boolean hasAllWrites(Optional<Catalog> end) {
+  private boolean hasAllWrites(Optional<ArchiveCatalog> end) {
     return end.filter(catalog -> catalog.currentChain().isPresent())
         .filter(catalog -> cluster.hasNoWrites(catalog, applied.orElseThrow()))
         .isPresent();
   }
 
   /** Empty if the location can't be read. */
-  private Optional<Catalog> newestStoredCatalog() {
+  private Optional<ArchiveCatalog> newestStoredCatalog() {
     try {
       var lastSeen = archiver.report().flatMap(ArchiveReport::lastSeen);
       return NewestSegment.searchFrom(lastSeen, archive).catalog();

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupFiles;
@@ -28,7 +28,7 @@ final class MachineSetUploader {
   private final Archive archive;
 
   /** The generation in which {@link #number} counts. */
-  private Optional<Generation> countedIn = Optional.empty();
+  private Optional<ArchiveGeneration> countedIn = Optional.empty();
 
   /** The number of the last set that has begun. */
   private long number;
@@ -46,7 +46,7 @@ final class MachineSetUploader {
    * @param latest the newest catalog after the snapshots were taken
    * @param files see {@link io.pekkoraft.internal.recovery.backup.MachineCopies#files}
    */
-  String store(Catalog latest, BackupFiles files, IntConsumer throttle) {
+  String store(ArchiveCatalog latest, BackupFiles files, IntConsumer throttle) {
     var generation = latest.generation();
     if (!countedIn.equals(Optional.of(generation))) {
       number = new ArchivedMachines(archive).lastBegun(generation);
@@ -70,7 +70,7 @@ final class MachineSetUploader {
     return folder;
   }
 
-  private void storeAgain(Generation generation, byte[] manifest) {
+  private void storeAgain(ArchiveGeneration generation, byte[] manifest) {
     var name = generation.machines(number) + BackupDirectory.MANIFEST;
     requireMounted(generation);
     if (!archive.has(name)) {
@@ -79,7 +79,7 @@ final class MachineSetUploader {
   }
 
   /** Without the mount, uploads succeed, but their files go to the disk under the mount point. */
-  private void requireMounted(Generation generation) {
+  private void requireMounted(ArchiveGeneration generation) {
     if (!archive.has(generation)) {
       throw new BackupException(
           BackupException.Reason.FAILED,
@@ -89,8 +89,8 @@ final class MachineSetUploader {
 
   private static byte[] manifestOf(BackupFiles files) {
     var content = new ByteArrayOutputStream();
-    var chunk = Stages.await(files.next(BackupDirectory.MANIFEST));
-    for (; chunk.size() > 0; chunk = Stages.await(files.next(BackupDirectory.MANIFEST))) {
+    var chunk = CompletionStages.await(files.next(BackupDirectory.MANIFEST));
+    for (; chunk.size() > 0; chunk = CompletionStages.await(files.next(BackupDirectory.MANIFEST))) {
       content.write(chunk.array(), chunk.offset(), chunk.size());
     }
     return content.toByteArray();

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.recovery.backup.BackupSource;
 import io.pekkoraft.internal.recovery.backup.MachineCopies;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
@@ -39,7 +39,7 @@ import java.util.function.Predicate;
  * <p>Only these runs upload an idle group because it has pending timers. A restored timer waits for
  * the rest of the delay that its snapshot has, so it fires late by the age of that snapshot.
  */
-final class MachineSnapshotTask implements Job {
+final class MachineSnapshotTask implements BackgroundJob {
   private final ArchivedMachines archived;
   private final MachineSetUploader uploader;
   private final Archiver archiver;
@@ -47,12 +47,12 @@ final class MachineSnapshotTask implements Job {
   private final Duration interval;
   private final Duration verificationInterval;
   private final Archiver.Environment environment;
-  private final Schedule schedule;
+  private final RetrySchedule schedule;
   private final Executor threads;
   private final IntConsumer throttle;
 
   /** The generation that this node wrote in the last run; empty if it was not the archiver. */
-  private Optional<Generation> generation = Optional.empty();
+  private Optional<ArchiveGeneration> generation = Optional.empty();
 
   /** The newest set in that generation. */
   private StoredSet newest = StoredSet.NONE;
@@ -107,7 +107,7 @@ final class MachineSnapshotTask implements Job {
       MachineSnapshots snapshots,
       ArchiveSettings settings,
       Archiver.Environment environment,
-      Schedule schedule,
+      RetrySchedule schedule,
       Executor threads,
       IntConsumer throttle) {
     this.archived = new ArchivedMachines(archive);
@@ -138,7 +138,7 @@ final class MachineSnapshotTask implements Job {
   private Next beginRun() {
     awaitingThisRun.addAll(awaitingNextRun);
     awaitingNextRun.clear();
-    var current = archiver.catalogIfWriting().map(Catalog::generation);
+    var current = archiver.catalogIfWriting().map(ArchiveCatalog::generation);
     if (!current.equals(generation)) {
       generation = current;
       newest = StoredSet.NONE;
@@ -169,7 +169,7 @@ final class MachineSnapshotTask implements Job {
 
   /** Runs on another thread, and changes no field. */
   private CompletableFuture<StoredSet> storeIfChanged(
-      Generation own,
+      ArchiveGeneration own,
       StoredSet before,
       Instant began,
       Map<String, Optional<LogEnd>> current,
@@ -204,7 +204,7 @@ final class MachineSnapshotTask implements Job {
 
   /** Runs on another thread, and changes no field. */
   private StoredSet store(
-      Generation own,
+      ArchiveGeneration own,
       StoredSet before,
       Instant began,
       MachineCopies copies,

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.recovery.archive;
 
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -35,7 +35,7 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
   private final LongSupplier nanoTime;
 
   /** The size of each segment at the last run, by generation; 0 if it was not seen yet. */
-  private final Map<Generation, int[]> sizes = new HashMap<>();
+  private final Map<ArchiveGeneration, int[]> sizes = new HashMap<>();
 
   /** The monotonic time of the next run. */
   private long dueNanos;
@@ -50,12 +50,12 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
   }
 
   @Override
-  public Optional<Job> begin(Catalog catalog) {
+  public Optional<BackgroundJob> begin(ArchiveCatalog catalog) {
     return nanoTime.getAsLong() - dueNanos < 0 ? Optional.empty() : Optional.of(new Run(catalog));
   }
 
   /** Records the objects that an operator has put back, and returns a catalog with them. */
-  private Catalog withRepairs(Catalog stored) {
+  private ArchiveCatalog withRepairs(ArchiveCatalog stored) {
     var catalog = RestorePlanner.withRepairedObjects(archive, stored);
     for (var gap : stored.inventory().gaps()) {
       if (!catalog.inventory().gaps().contains(gap)) {
@@ -70,7 +70,7 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
     return catalog;
   }
 
-  private final class Run implements Job {
+  private final class Run implements BackgroundJob {
     private enum State {
       FINDING_REPAIRS,
       CHECKING_BASE,
@@ -78,7 +78,7 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
     }
 
     private State state = State.FINDING_REPAIRS;
-    private Catalog catalog;
+    private ArchiveCatalog catalog;
 
     /** The chains that are not finished, the oldest first. */
     private final Deque<BackupChain> chains = new ArrayDeque<>();
@@ -91,7 +91,7 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
 
     private Map<String, Long> listed = Map.of();
 
-    Run(Catalog catalog) {
+    Run(ArchiveCatalog catalog) {
       this.catalog = catalog;
     }
 
@@ -152,7 +152,7 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
   }
 
   /** Notes the size of a segment, and returns whether an earlier run has seen another. */
-  private boolean remember(Generation generation, int position, int size) {
+  private boolean remember(ArchiveGeneration generation, int position, int size) {
     var known = sizes.getOrDefault(generation, new int[0]);
     known = position < known.length ? known : Arrays.copyOf(known, 2 * position + 1);
     sizes.put(generation, known);

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * @param damage present if a newer segment exists, but can't be read
  */
 record NewestSegment(
-    int lastGeneration, Optional<Catalog> catalog, Optional<BackupException> damage) {
+    int lastGeneration, Optional<ArchiveCatalog> catalog, Optional<BackupException> damage) {
   /** The distances at which the search looks beyond the last object, in case some are lost. */
   private static final List<Integer> LOOKAHEAD = List.of(1, 2, 3, 4, 16, 256);
 
@@ -87,19 +87,22 @@ record NewestSegment(
   }
 
   /** The last ordinal that the listing shows in each folder with this generation number. */
-  private static Map<Generation, Long> listedIn(Archive archive, int number) {
-    var listed = new LinkedHashMap<Generation, Long>();
-    matches(archive, Generation.folderOf(number), SEGMENT)
+  private static Map<ArchiveGeneration, Long> listedIn(Archive archive, int number) {
+    var listed = new LinkedHashMap<ArchiveGeneration, Long>();
+    matches(archive, ArchiveGeneration.folderOf(number), SEGMENT)
         .forEach(
             it ->
                 listed.merge(
-                    new Generation(number, it.group(1)), Long.parseLong(it.group(2)), Math::max));
+                    new ArchiveGeneration(number, it.group(1)),
+                    Long.parseLong(it.group(2)),
+                    Math::max));
     listed.entrySet().removeIf(it -> isOnlyListed(it.getKey(), it.getValue(), archive));
     return listed;
   }
 
   /** Whether a listed folder does not exist, because it belongs to a deleted archive. */
-  private static boolean isOnlyListed(Generation generation, long lastOrdinal, Archive archive) {
+  private static boolean isOnlyListed(
+      ArchiveGeneration generation, long lastOrdinal, Archive archive) {
     return !archive.has(generation)
         && LongStream.rangeClosed(1, lastOrdinal)
             .noneMatch(it -> archive.has(generation.segment(it)));
@@ -107,9 +110,9 @@ record NewestSegment(
 
   /** Goes back from generation {@code highest} until one has an intact segment. */
   private static NewestSegment searchBackwards(
-      Archive archive, int last, int highest, IntFunction<Map<Generation, Long>> hints) {
+      Archive archive, int last, int highest, IntFunction<Map<ArchiveGeneration, Long>> hints) {
     var damage = new ArrayList<BackupException>();
-    var found = new ArrayList<Catalog>();
+    var found = new ArrayList<ArchiveCatalog>();
     for (var number = highest; number > 0 && found.isEmpty(); number--) {
       var candidates = new LinkedHashMap<>(hints.apply(number));
       archive.generation(number).ifPresent(generation -> candidates.putIfAbsent(generation, 0L));
@@ -119,13 +122,13 @@ record NewestSegment(
     }
     return new NewestSegment(
         last,
-        found.stream().max(Comparator.comparing(Catalog::segmentId)),
+        found.stream().max(Comparator.comparing(ArchiveCatalog::segmentId)),
         damage.stream().findFirst());
   }
 
-  private static Optional<Catalog> newestOf(
-      Generation generation, long hint, Archive archive, Consumer<BackupException> damage) {
-    var found = new ArrayList<Catalog>();
+  private static Optional<ArchiveCatalog> newestOf(
+      ArchiveGeneration generation, long hint, Archive archive, Consumer<BackupException> damage) {
+    var found = new ArrayList<ArchiveCatalog>();
     for (var ordinal = lastExisting(it -> archive.has(generation.segment(it)), hint);
         ordinal > 0 && found.isEmpty();
         ordinal--) {

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.recovery.archive;
 
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.JobActor;
-import io.pekkoraft.internal.core.common.util.Stages;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +32,7 @@ final class OffloadedJob implements Executor {
   }
 
   /** Call it once. The result completes when the job has been closed. */
-  CompletableFuture<Void> start(ActorSystem<?> system, String name, Job job) {
+  CompletableFuture<Void> start(ActorSystem<?> system, String name, BackgroundJob job) {
     actor = Optional.of(new JobActor<>(system, name, new Steps(job)));
     execute(() -> {}); // For a request that has come after the first step, but woken no actor.
     return closed;
@@ -44,13 +44,13 @@ final class OffloadedJob implements Executor {
     actor.ifPresent(JobActor::wake);
   }
 
-  private final class Steps implements Job {
-    private final Job job;
+  private final class Steps implements BackgroundJob {
+    private final BackgroundJob job;
 
     /** The step whose result is not passed on yet. */
     private Optional<CompletableFuture<Next>> running = Optional.empty();
 
-    Steps(Job job) {
+    Steps(BackgroundJob job) {
       this.job = job;
     }
 
@@ -61,7 +61,7 @@ final class OffloadedJob implements Executor {
       if (running.isPresent()) {
         return Next.when(step);
       }
-      var next = Stages.await(step);
+      var next = CompletionStages.await(step);
       return requests.isEmpty() || next.equals(Next.END) ? next : Next.NOW;
     }
 

@@ -4,10 +4,10 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.group.WriteGate;
@@ -114,7 +114,7 @@ public final class OrderlyStop {
     gateJob.start(system, "raft-write-gate", this::checkGate);
   }
 
-  private Job.Next checkGate() {
+  private BackgroundJob.Next checkGate() {
     return durableGate.check(stops, hasUsedArchive);
   }
 
@@ -129,7 +129,7 @@ public final class OrderlyStop {
     var current = closing.updateAndGet(last -> last.isDone() ? result : last);
     if (current == result) {
       AUDIT.info("Request to close the cluster for writes.");
-      startAttempt().whenCompleteAsync(Ask.completing(result), threads);
+      startAttempt().whenCompleteAsync(LocalAsk.completing(result), threads);
     }
     return current.minimalCompletionStage();
   }
@@ -257,7 +257,7 @@ public final class OrderlyStop {
         .orTimeout(result, limit)
         .whenComplete(
             (done, failure) -> {
-              if (Causes.unwrapped(failure) instanceof TimeoutException) {
+              if (ExceptionCauses.unwrapped(failure) instanceof TimeoutException) {
                 LOG.warn(
                     "This node stops, although the archive may lack the last writes, so keep its"
                         + " data directory. To give the nodes more time, raise"
@@ -283,8 +283,8 @@ public final class OrderlyStop {
     private final TypedService<Empty, Report> surveys =
         serve(
             "survey", Empty.class, Report.class, it -> CompletableFuture.completedStage(report()));
-    private final TypedService<Stop, Report> closes =
-        serve("close", Stop.class, Report.class, this::onClose);
+    private final TypedService<CloseAttempt, Report> closes =
+        serve("close", CloseAttempt.class, Report.class, this::onClose);
     private final TypedService<Empty, Integer[]> drains =
         serve("drained", Empty.class, Integer[].class, it -> drainedGroups());
     private final TypedService<String, ArchiveReply> archives =
@@ -318,7 +318,7 @@ public final class OrderlyStop {
       return new Report(ownAddress().map(Address::toString), peers, now, gate.refusal());
     }
 
-    private CompletionStage<Report> onClose(Stop stop) {
+    private CompletionStage<Report> onClose(CloseAttempt stop) {
       return CompletableFuture.runAsync(() -> durableGate.closeFor(stop), gateJob)
           .thenApply(closed -> report());
     }
@@ -329,7 +329,7 @@ public final class OrderlyStop {
               .filter(group -> gate.refusal().isPresent() && writers.of(group).isLeading())
               .map(this::groupIfDrained)
               .toList();
-      return Stages.all(groups)
+      return CompletionStages.all(groups)
           .thenApply(all -> all.stream().flatMap(Optional::stream).toArray(Integer[]::new));
     }
 
@@ -431,11 +431,12 @@ public final class OrderlyStop {
                       .call(node, new Empty(), timeout)
                       .thenApply(Stream::of)
                       .exceptionally(silent -> Stream.empty()));
-      return Stages.all(replies.toList()).thenApply(all -> all.stream().flatMap(it -> it).toList());
+      return CompletionStages.all(replies.toList())
+          .thenApply(all -> all.stream().flatMap(it -> it).toList());
     }
 
     @Override
-    public CompletableFuture<List<Report>> close(List<Report> some, Stop stop) {
+    public CompletableFuture<List<Report>> close(List<Report> some, CloseAttempt stop) {
       return ask(some, closes, stop, TIMEOUT);
     }
 
@@ -468,7 +469,7 @@ public final class OrderlyStop {
 
     private <Q, R> CompletableFuture<List<R>> ask(
         List<Report> some, TypedService<Q, R> service, Q request, Duration timeout) {
-      return Stages.all(
+      return CompletionStages.all(
           some.stream().map(it -> service.call(addressOf(it), request, timeout)).toList());
     }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import java.time.Duration;
 import java.util.Comparator;
@@ -13,8 +13,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Checks that the location holds this cluster's archive, before a node begins a {@link Generation}
- * there. Writing to the wrong archive would mix two histories, or hide that the real one is lost.
+ * Checks that the location holds this cluster's archive, before a node begins a {@link
+ * ArchiveGeneration} there. Writing to the wrong archive would mix two histories, or hide that the
+ * real one is lost.
  *
  * <p>Comparing the ids of the groups is not enough. A staging cluster on cloned disks has the same
  * ids as production, and a missing mount looks like a new archive. So the check also uses what the
@@ -85,8 +86,8 @@ final class OwnershipCheck {
   record Evidence(
       List<ArchiveReport> reports,
       NewestSegment end,
-      Optional<Catalog> lastSeenCatalog,
-      Optional<Catalog> found,
+      Optional<ArchiveCatalog> lastSeenCatalog,
+      Optional<ArchiveCatalog> found,
       List<BatchPosition> positions,
       Optional<String> foreignHistory) {}
 
@@ -115,7 +116,7 @@ final class OwnershipCheck {
   /** Asks the groups again only if the location has another end than before. */
   CompletableFuture<Evidence> collectAgain(Evidence before) {
     var known = before.end().catalog();
-    var end = NewestSegment.searchFrom(known.map(Catalog::segmentId), archive);
+    var end = NewestSegment.searchFrom(known.map(ArchiveCatalog::segmentId), archive);
     return end.catalog().equals(known)
         ? CompletableFuture.completedFuture(before)
         : compare(end, before.reports());
@@ -131,7 +132,7 @@ final class OwnershipCheck {
     // generation from the search. So the segment that the nodes have seen counts too.
     var found =
         Stream.concat(end.catalog().stream(), lastSeenCatalog.stream())
-            .max(Comparator.comparing(Catalog::segmentId));
+            .max(Comparator.comparing(ArchiveCatalog::segmentId));
     return cluster
         .ends()
         .thenCompose(
@@ -158,7 +159,7 @@ final class OwnershipCheck {
    * @return empty if the node should try again in the next round
    * @throws BackupException with the reason {@code REFUSED} if an operator must act
    */
-  Optional<Generation> tryBeginGeneration(
+  Optional<ArchiveGeneration> tryBeginGeneration(
       Evidence evidence, boolean isOverridden, boolean isUrgent) {
     catalogToContinue(evidence, isOverridden);
     var end = evidence.end();
@@ -168,7 +169,7 @@ final class OwnershipCheck {
     if (end.lastGeneration() == 0) {
       archive.store().prepare();
     }
-    var generation = new Generation(end.lastGeneration() + 1, newArchiverId.get());
+    var generation = new ArchiveGeneration(end.lastGeneration() + 1, newArchiverId.get());
     if (!archive.begin(generation)) {
       return Optional.empty();
     }
@@ -180,7 +181,7 @@ final class OwnershipCheck {
    * Checks cases 2 to 4, and returns the catalog that the next segment should continue. Throws as
    * {@link #tryBeginGeneration}.
    */
-  Catalog catalogToContinue(Evidence evidence, boolean isOverridden) {
+  ArchiveCatalog catalogToContinue(Evidence evidence, boolean isOverridden) {
     var reports = evidence.reports();
     var lastSeen = ArchiveReport.newestSeen(reports);
     var found = evidence.found();
@@ -190,7 +191,7 @@ final class OwnershipCheck {
             .or(() -> foreignHistory)
             .or(() -> found.flatMap(it -> checkDisksNotMoved(reports)));
     if (objection.isEmpty()) {
-      return found.orElse(Catalog.empty(evidence.positions()));
+      return found.orElse(ArchiveCatalog.empty(evidence.positions()));
     } else if (!isOverridden) {
       throw archive.refused(objection.get());
     }
@@ -204,9 +205,9 @@ final class OwnershipCheck {
                 .lastSeenCatalog()
                 .or(() -> found.map(it -> it.withGap("Its writes can't be continued.")));
     var overrides =
-        Stream.concat(lastSeen.stream(), found.map(Catalog::segmentId).stream())
+        Stream.concat(lastSeen.stream(), found.map(ArchiveCatalog::segmentId).stream())
             .mapToLong(SegmentId::overrides);
-    return own.orElse(Catalog.empty(evidence.positions()))
+    return own.orElse(ArchiveCatalog.empty(evidence.positions()))
         .withOverrides(overrides.max().orElse(0) + 1);
   }
 
@@ -219,8 +220,8 @@ final class OwnershipCheck {
 
   /** Cases 1 and 3: compares the ids and running hashes of the groups with those in the archive. */
   private CompletableFuture<Optional<String>> checkHistory(
-      Catalog found, ArchivedCluster.Ends groups, List<ArchiveReport> reports) {
-    if (found.clusterId() != Catalog.clusterIdOf(groups.positions())) {
+      ArchiveCatalog found, ArchivedCluster.Ends groups, List<ArchiveReport> reports) {
+    if (found.clusterId() != ArchiveCatalog.clusterIdOf(groups.positions())) {
       throw belongsToAnotherCluster(archive);
     }
     return CompletableFuture.completedFuture(groups)
@@ -230,11 +231,12 @@ final class OwnershipCheck {
                 isKnown(found.segmentId(), reports)
                     ? CompletableFuture.completedFuture(Optional.<String>empty())
                     : checkNoWriteSkipped(found, groups))
-        .exceptionallyCompose(failure -> objectionFor(Causes.unwrapped(failure), found, reports));
+        .exceptionallyCompose(
+            failure -> objectionFor(ExceptionCauses.unwrapped(failure), found, reports));
   }
 
   private static CompletableFuture<Optional<String>> objectionFor(
-      Throwable failure, Catalog found, List<ArchiveReport> reports) {
+      Throwable failure, ArchiveCatalog found, List<ArchiveReport> reports) {
     if (failure instanceof SegmentBuilder.Diverged) {
       return CompletableFuture.completedFuture(Optional.of(CLONE_HAS_WRITTEN));
     } else if (failure instanceof SegmentBuilder.MissingBatch) {
@@ -249,7 +251,7 @@ final class OwnershipCheck {
    * catalog says that it is complete up to 12:10, but lacks a write of this cluster from 12:05.
    */
   private static CompletableFuture<Optional<String>> checkNoWriteSkipped(
-      Catalog found, ArchivedCluster.Ends groups) {
+      ArchiveCatalog found, ArchivedCluster.Ends groups) {
     var completeMillis = found.times().latestMillis() - TrustedTimes.MAX_COMMIT_MILLIS;
     return SegmentBuilder.firstWritesAfter(found, groups)
         .thenApply(
@@ -260,7 +262,7 @@ final class OwnershipCheck {
                     .map(skipped -> IDLE_CLONE_HAS_RUN));
   }
 
-  private static Optional<String> checkKnown(Catalog found, List<ArchiveReport> reports) {
+  private static Optional<String> checkKnown(ArchiveCatalog found, List<ArchiveReport> reports) {
     return isKnown(found.segmentId(), reports)
         ? Optional.empty()
         : Optional.of(
@@ -285,7 +287,7 @@ final class OwnershipCheck {
 
   /** Case 2. */
   private static Optional<String> checkNothingLost(
-      Optional<Catalog> found, Optional<SegmentId> lastSeen) {
+      Optional<ArchiveCatalog> found, Optional<SegmentId> lastSeen) {
     return lastSeen
         .filter(seen -> found.map(it -> it.precedes(seen)).orElse(true))
         .map(
@@ -318,8 +320,8 @@ final class OwnershipCheck {
    * that.
    */
   private boolean hasNoOtherArchiver(
-      Optional<Catalog> found, List<ArchiveReport> reports, boolean isUrgent) {
-    var newest = found.map(Catalog::segmentId);
+      Optional<ArchiveCatalog> found, List<ArchiveReport> reports, boolean isUrgent) {
+    var newest = found.map(ArchiveCatalog::segmentId);
     var archiverId = newest.map(it -> it.generation().archiverId());
     if (newest.isEmpty() || reports.stream().anyMatch(it -> it.archiverId().equals(archiverId))) {
       return true;

@@ -40,12 +40,12 @@ public final class RestorePlanner {
   private final Optional<BackupException> damagedEnd;
 
   /** The newest catalog that can be read; empty if the location has none. */
-  private final Optional<Catalog> catalog;
+  private final Optional<ArchiveCatalog> catalog;
 
   /** Whether the catalog has a usable base backup, without which nothing can be restored. */
   private final boolean hasBase;
 
-  private final Consumer<Damage> onDamage;
+  private final Consumer<ArchiveDamage> onDamage;
 
   RestorePlanner(Archive archive, NewestSegment end) {
     this(
@@ -55,15 +55,15 @@ public final class RestorePlanner {
         damage -> {});
   }
 
-  RestorePlanner(Archive archive, Catalog catalog) {
+  RestorePlanner(Archive archive, ArchiveCatalog catalog) {
     this(archive, Optional.of(catalog), Optional.empty(), damage -> {});
   }
 
   private RestorePlanner(
       Archive archive,
-      Optional<Catalog> catalog,
+      Optional<ArchiveCatalog> catalog,
       Optional<BackupException> damagedEnd,
-      Consumer<Damage> onDamage) {
+      Consumer<ArchiveDamage> onDamage) {
     this.archive = archive;
     this.onDamage = onDamage;
     this.catalog = catalog;
@@ -72,7 +72,7 @@ public final class RestorePlanner {
   }
 
   /** The same planner, whose reads also tell a listener of the damage that they find. */
-  public RestorePlanner reportingTo(Consumer<Damage> listener) {
+  public RestorePlanner reportingTo(Consumer<ArchiveDamage> listener) {
     return new RestorePlanner(archive, catalog, damagedEnd, listener);
   }
 
@@ -80,7 +80,7 @@ public final class RestorePlanner {
    * Looks for the objects that a catalog records as lost, because an operator may have put them
    * back, and returns a catalog that uses them again.
    */
-  static Catalog withRepairedObjects(Archive archive, Catalog stored) {
+  static ArchiveCatalog withRepairedObjects(Archive archive, ArchiveCatalog stored) {
     var inventory = stored.inventory();
     for (var gap : inventory.gaps()) {
       if (gap.isMissingSegment() && archive.hasIntactSegment(stored.objectOf(gap.segment()))) {
@@ -110,7 +110,7 @@ public final class RestorePlanner {
   }
 
   /** Throws unless something can be restored. */
-  Catalog catalog() {
+  ArchiveCatalog catalog() {
     return catalog
         .filter(it -> hasBase)
         .orElseThrow(
@@ -124,7 +124,7 @@ public final class RestorePlanner {
 
   /** The times that can be restored, in ascending order. */
   public List<RestorableRange> ranges() {
-    return catalog.map(Catalog::ranges).orElse(List.of());
+    return catalog.map(ArchiveCatalog::ranges).orElse(List.of());
   }
 
   /** Plans a restore from the newest base backup that leads to the point. */
@@ -152,7 +152,7 @@ public final class RestorePlanner {
     var end = catalog().end();
     if (damagedEnd.isPresent()) {
       onDamage.accept(
-          new Damage(/* isBase= */ false, end.segment() + 1, damagedEnd.get().getMessage()));
+          new ArchiveDamage(/* isBase= */ false, end.segment() + 1, damagedEnd.get().getMessage()));
       throw withLastGood(damagedEnd.get(), end.segment());
     }
     var chain =
@@ -190,7 +190,7 @@ public final class RestorePlanner {
     // The restore reports the time of its last write. If it takes no write from this segment, it
     // reports the end of the previous segment.
     long millis =
-        stored.segment().stamps().stream()
+        stored.segment().writeMarkers().stream()
             .filter(write -> write.first() <= offset)
             .map(write -> write.time().millis())
             .reduce((earlier, later) -> later)
@@ -239,7 +239,7 @@ public final class RestorePlanner {
     var position = new ArchivePosition(first, Math.max(lowest, stored.segment().from()), millis);
     while (true) {
       var end = stored.catalog().end();
-      for (var write : stored.segment().stamps()) {
+      for (var write : stored.segment().writeMarkers()) {
         if (write.last() <= position.offset()) {
           continue;
         } else if (write.last() > range.last().offset()
@@ -269,7 +269,7 @@ public final class RestorePlanner {
     var low = from;
     for (var high = to; low < high; ) {
       var middle = (low + high) / 2;
-      var end = archive.catalogIfIntact(catalog().objectOf(middle)).map(Catalog::end);
+      var end = archive.catalogIfIntact(catalog().objectOf(middle)).map(ArchiveCatalog::end);
       if (end.map(isReached::test).orElse(true)) {
         high = middle;
       } else {
@@ -337,17 +337,17 @@ public final class RestorePlanner {
   }
 
   /** See {@link #explained}. */
-  BackupException ofSegment(BackupException error, Generation generation, long segment) {
+  BackupException ofSegment(BackupException error, ArchiveGeneration generation, long segment) {
     return explained(
         error,
-        new Damage(/* isBase= */ false, segment, error.getMessage()),
+        new ArchiveDamage(/* isBase= */ false, segment, error.getMessage()),
         generation,
         segment - 1);
   }
 
   /** See {@link #explained}. */
   BackupException ofBase(BackupException error, BaseBackup base) {
-    var damage = new Damage(/* isBase= */ true, base.startSegment(), error.getMessage());
+    var damage = new ArchiveDamage(/* isBase= */ true, base.startSegment(), error.getMessage());
     return explained(error, damage, base.generation(), base.first().orElseThrow().segment() - 1);
   }
 
@@ -360,7 +360,7 @@ public final class RestorePlanner {
    * @param lastGood the last segment that can be restored without it
    */
   private BackupException explained(
-      BackupException error, Damage damage, Generation generation, long lastGood) {
+      BackupException error, ArchiveDamage damage, ArchiveGeneration generation, long lastGood) {
     if (error.reason() != BackupException.Reason.DAMAGED) {
       return error;
     }
@@ -373,7 +373,7 @@ public final class RestorePlanner {
     return withLastGood(error, lastGood);
   }
 
-  private boolean hasExpired(Generation generation) {
+  private boolean hasExpired(ArchiveGeneration generation) {
     return NewestSegment.search(archive)
         .catalog()
         .filter(newest -> generation.number() < newest.inventory().expired().below())
@@ -385,7 +385,7 @@ public final class RestorePlanner {
         Optional.of(segment)
             .filter(it -> it >= catalog().firstSegment())
             .flatMap(it -> archive.catalogIfIntact(catalog().objectOf(it)))
-            .flatMap(Catalog::newest)
+            .flatMap(ArchiveCatalog::newest)
             .filter(time -> ranges().stream().anyMatch(range -> range.contains(time)));
     return new BackupException(
         error.reason(),

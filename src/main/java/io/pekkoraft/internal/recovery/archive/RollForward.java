@@ -57,7 +57,7 @@ public final class RollForward {
     try {
       this.base = planner.archive().base(baseEntry);
       this.state = new State(baseEntry.startSegment(), 0, base.positions());
-      if (Catalog.clusterIdOf(state.positions()) != planner.catalog().clusterId()) {
+      if (ArchiveCatalog.clusterIdOf(state.positions()) != planner.catalog().clusterId()) {
         throw planner.archive().damaged(baseEntry.folder() + " belongs to another cluster");
       }
     } catch (BackupException e) {
@@ -69,7 +69,8 @@ public final class RollForward {
   }
 
   /** For a background task, which already has the catalog, and has chosen the base backup. */
-  static RollForward of(Archive archive, Catalog catalog, BaseBackup base, ArchivePosition end) {
+  static RollForward of(
+      Archive archive, ArchiveCatalog catalog, BaseBackup base, ArchivePosition end) {
     return new RollForward(new RestorePlanner(archive, catalog), base, end);
   }
 
@@ -160,7 +161,7 @@ public final class RollForward {
   /**
    * Checks that a segment continues the batches so far, and drops those that are already applied.
    */
-  private Segment linked(Segment stored) {
+  private ArchiveSegment linked(ArchiveSegment stored) {
     return stored
         .after(state.positions())
         .orElseThrow(

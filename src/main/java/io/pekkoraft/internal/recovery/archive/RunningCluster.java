@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.core.transport.node.TypedService;
@@ -20,11 +20,11 @@ import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.client.EventClient;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.replica.ReplicaCommand;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -60,8 +60,8 @@ final class RunningCluster implements ArchivedCluster {
 
   private final TypedService<Kind, Report> reports;
   private final TypedService<Empty, Replica[]> replicas;
-  private final TypedService<BacklogRead, Backlog.Page> backlogs;
-  private final TypedService<Damage, Empty> damages;
+  private final TypedService<BacklogRead, RetainedBatches.Page> backlogs;
+  private final TypedService<ArchiveDamage, Empty> damages;
   private final TypedService<Empty, Boolean> baseRequests;
 
   /** What a request for a node's report asks for. */
@@ -96,7 +96,7 @@ final class RunningCluster implements ArchivedCluster {
     /** Also does what else the request asks for. Empty while the node starts. */
     Optional<ArchiveReport> report(Kind request);
 
-    void onDamage(Damage damage);
+    void onDamage(ArchiveDamage damage);
 
     /** Returns whether this node has recorded the request. */
     CompletionStage<Boolean> requestBase();
@@ -119,7 +119,7 @@ final class RunningCluster implements ArchivedCluster {
     this.damages =
         serve(
             "damage",
-            Damage.class,
+            ArchiveDamage.class,
             Empty.class,
             damage -> {
               own.onDamage(damage);
@@ -136,7 +136,7 @@ final class RunningCluster implements ArchivedCluster {
         serve(
             "backlog",
             BacklogRead.class,
-            Backlog.Page.class,
+            RetainedBatches.Page.class,
             read -> NodeStore.get(system).backlog(read.after(), read.maxBytes()));
   }
 
@@ -183,7 +183,7 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   private CompletionStage<Replica[]> ownReplicas() {
-    return Stages.all(ownPeers().map(this::replicaOf).toList())
+    return CompletionStages.all(ownPeers().map(this::replicaOf).toList())
         .thenApply(all -> all.stream().flatMap(Optional::stream).toArray(Replica[]::new));
   }
 
@@ -229,7 +229,7 @@ final class RunningCluster implements ArchivedCluster {
    * Tells this node and each possible archiver of damage. If the message is lost, the scrub finds
    * the damage later.
    */
-  CompletableFuture<?> broadcastDamage(Damage damage) {
+  CompletableFuture<?> broadcastDamage(ArchiveDamage damage) {
     return answersOf(
         allCandidates(), node -> damages.call(node, damage, SURVEY_TIMEOUT).thenApply(Stream::of));
   }
@@ -239,7 +239,7 @@ final class RunningCluster implements ArchivedCluster {
       Stream<Optional<Address>> nodes,
       Function<Optional<Address>, CompletableFuture<Stream<T>>> request) {
     var replies = nodes.map(request).map(it -> it.exceptionally(silent -> Stream.empty())).toList();
-    return Stages.all(replies).thenApply(all -> all.stream().flatMap(it -> it).toList());
+    return CompletionStages.all(replies).thenApply(all -> all.stream().flatMap(it -> it).toList());
   }
 
   /** Asks each node that may be the archiver, and tells whether one has recorded the request. */
@@ -278,7 +278,7 @@ final class RunningCluster implements ArchivedCluster {
    * Whether this node's backlog shows that no write lies between a catalog and some positions.
    * Blocks.
    */
-  boolean hasNoWrites(Catalog from, List<BatchPosition> to) {
+  boolean hasNoWrites(ArchiveCatalog from, List<BatchPosition> to) {
     return to.stream()
         .allMatch(
             end ->
@@ -290,7 +290,7 @@ final class RunningCluster implements ArchivedCluster {
     var count = Math.max(0, to.batch() - from.batch());
     return NodeStore.get(system).backlog(from, MAX_IDLE_BYTES).batches().stream()
             .limit(count)
-            .filter(batch -> batch.stamps().isEmpty())
+            .filter(batch -> batch.writeMarkers().isEmpty())
             .count()
         == count;
   }

@@ -3,11 +3,11 @@ package io.pekkoraft.internal.recovery.archive;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.core.common.values.BackupProgressValue;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
-import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.backup.ScratchArea;
 import io.pekkoraft.internal.recovery.backup.StagedGroups;
 import io.pekkoraft.internal.recovery.export.Exporter;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
@@ -25,12 +25,12 @@ import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /**
- * Restores event groups into a {@link Scratch} directory, and reads them there: for the restore
+ * Restores event groups into a {@link ScratchArea} directory, and reads them there: for the restore
  * drill, and for one entity as of a time. Only the command line uses this class. The methods block,
  * and throw a {@link BackupException}. For one use.
  */
 public final class ScratchRestore {
-  private final Scratch scratch;
+  private final ScratchArea scratch;
   private final Consumer<BackupProgress> progress;
   private long totalBytes;
   private long doneBytes;
@@ -38,7 +38,7 @@ public final class ScratchRestore {
   /**
    * @param progress may throw, which cancels the restore
    */
-  public ScratchRestore(Scratch scratch, Consumer<BackupProgress> progress) {
+  public ScratchRestore(ScratchArea scratch, Consumer<BackupProgress> progress) {
     this.scratch = scratch;
     this.progress = progress;
   }
@@ -110,7 +110,7 @@ public final class ScratchRestore {
    */
   public Instant drill(Archive archive, InstantSource clock) {
     requireUserOfNodes(archive);
-    var damage = new ArrayList<Damage>();
+    var damage = new ArrayList<ArchiveDamage>();
     var planner = archive.planner().reportingTo(damage::add);
     Optional<BaseBackup> base;
     Optional<BackupException> failure;
@@ -136,7 +136,10 @@ public final class ScratchRestore {
           BackupException.Reason.DAMAGED,
           "The restore drill has failed. "
               + failure.get().getMessage()
-              + failure.map(Throwable::getCause).map(it -> " " + Causes.reasonOf(it)).orElse(""));
+              + failure
+                  .map(Throwable::getCause)
+                  .map(it -> " " + ExceptionCauses.reasonOf(it))
+                  .orElse(""));
     }
     return planner.to(RestorePoint.newest()).time();
   }

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Builds one {@link Segment}: fetches the batches that the archive lacks from the backlogs of the
- * replicas, and checks that they continue its running hashes.
+ * Builds one {@link ArchiveSegment}: fetches the batches that the archive lacks from the backlogs
+ * of the replicas, and checks that they continue its running hashes.
  *
  * <p>After an outage, the backlogs can be far larger than a segment. Reading one group after the
  * other would fill the segment with the first group, but a segment must have the writes of all
@@ -63,7 +63,7 @@ final class SegmentBuilder {
   /**
    * @param maxBytes a segment ends at about this size before compression
    */
-  SegmentBuilder(Catalog catalog, List<ArchivedCluster.Survey> surveys, int maxBytes) {
+  SegmentBuilder(ArchiveCatalog catalog, List<ArchivedCluster.Survey> surveys, int maxBytes) {
     this.from = catalog.end().offset();
     this.starts = catalog.positions();
     this.maxBytes = maxBytes;
@@ -82,7 +82,8 @@ final class SegmentBuilder {
    * Checks that the archive ends in this cluster's history. It throws or fails with {@link
    * Diverged} if not, and with {@link MissingBatch} if the backlogs can't tell.
    */
-  static CompletableFuture<?> requireOwnHistory(Catalog catalog, ArchivedCluster.Ends groups) {
+  static CompletableFuture<?> requireOwnHistory(
+      ArchiveCatalog catalog, ArchivedCluster.Ends groups) {
     return new SegmentBuilder(catalog, groups.surveys(), 1)
         .upTo(groups.fences())
         .fetchWhile(it -> it.fetched.batches().isEmpty() && it.completeUpTo() < Long.MAX_VALUE);
@@ -91,8 +92,8 @@ final class SegmentBuilder {
   /**
    * The first write of each group that the archive lacks. Fails as {@link #requireOwnHistory} does.
    */
-  static CompletableFuture<List<Mutations.Stamp>> firstWritesAfter(
-      Catalog catalog, ArchivedCluster.Ends groups) {
+  static CompletableFuture<List<Mutations.WriteMarker>> firstWritesAfter(
+      ArchiveCatalog catalog, ArchivedCluster.Ends groups) {
     var builder =
         new SegmentBuilder(catalog, groups.surveys(), MAX_PAGE_BYTES).upTo(groups.fences());
     return builder
@@ -122,17 +123,17 @@ final class SegmentBuilder {
    * @param fences the last batch of each group, read after all writes up to {@code target} were
    *     committed
    */
-  CompletableFuture<Segment> build(long target, List<Fence> fences) {
+  CompletableFuture<ArchiveSegment> build(long target, List<Fence> fences) {
     return upTo(fences).build(target);
   }
 
-  private CompletableFuture<Segment> build(long target) {
+  private CompletableFuture<ArchiveSegment> build(long target) {
     var last = Collections.min(cursors, Comparator.comparingLong(Cursor::completeUpTo));
     if (last.completeUpTo() > target) {
       var segment = segment(target);
       isPartial =
           cursors.stream()
-              .flatMap(cursor -> cursor.fetched.stamps())
+              .flatMap(cursor -> cursor.fetched.writeMarkers())
               .anyMatch(write -> write.last() > segment.to() && write.last() <= target);
       return CompletableFuture.completedFuture(segment);
     } else if (bytes >= maxBytes) {
@@ -153,10 +154,11 @@ final class SegmentBuilder {
     return isPartial;
   }
 
-  private Segment segment(long limit) {
+  private ArchiveSegment segment(long limit) {
     var perGroup = cursors.stream().map(cursor -> cursor.fetched).toList();
-    var to = Math.max(from, Segment.boundaryAtOrBefore(limit, perGroup));
-    return new Segment(from, to, perGroup.stream().map(fetched -> fetched.through(to)).toList());
+    var to = Math.max(from, ArchiveSegment.boundaryAtOrBefore(limit, perGroup));
+    return new ArchiveSegment(
+        from, to, perGroup.stream().map(fetched -> fetched.through(to)).toList());
   }
 
   /** Reads the batches of one group. */
@@ -199,15 +201,15 @@ final class SegmentBuilder {
       return end.batch() >= lastBatch ? Long.MAX_VALUE : lastOffset;
     }
 
-    Stream<Mutations.Stamp> firstWrite() {
-      return fetched.stamps().filter(it -> it.last() > from).limit(1);
+    Stream<Mutations.WriteMarker> firstWrite() {
+      return fetched.writeMarkers().filter(it -> it.last() > from).limit(1);
     }
 
     CompletableFuture<Void> fetch() {
       return nextPage(0).thenAccept(this::add);
     }
 
-    private void add(Backlog.Page page) {
+    private void add(RetainedBatches.Page page) {
       end = end.after(page.batches());
       if (end.digest() != page.digest()) {
         throw new Diverged();
@@ -215,12 +217,14 @@ final class SegmentBuilder {
       for (var batch : page.batches()) {
         fetched.batches().add(batch);
         bytes += batch.size();
-        batch.stamps().forEach(stamp -> lastOffset = Math.max(lastOffset, stamp.last()));
+        batch
+            .writeMarkers()
+            .forEach(writeMarker -> lastOffset = Math.max(lastOffset, writeMarker.last()));
       }
     }
 
     /** Asks one replica after the other, because each may have dropped its backlog. */
-    private CompletableFuture<Backlog.Page> nextPage(int replica) {
+    private CompletableFuture<RetainedBatches.Page> nextPage(int replica) {
       if (replica == survey.backlogs().size()) {
         return CompletableFuture.failedFuture(whyNoPage());
       }

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  * segment. Example: the bucket is lost at segment 500, and an operator runs {@code ctl
  * claim-archive}. The new segment 1 must count as newer than the 500 that the nodes remember.
  *
- * @param overrides see {@link Catalog#overrides}
+ * @param overrides see {@link ArchiveCatalog#overrides}
  * @param segment its number in the whole archive, from 1
  * @param generation the generation that has it
  * @param ordinal its number within that generation, from 1
@@ -17,7 +17,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 record SegmentId(
     @JsonProperty("consents") long overrides,
     long segment,
-    @JsonProperty("claim") Generation generation,
+    @JsonProperty("claim") ArchiveGeneration generation,
     long ordinal)
     implements Comparable<SegmentId> {
   String object() {

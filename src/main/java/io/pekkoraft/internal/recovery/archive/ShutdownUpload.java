@@ -2,8 +2,8 @@ package io.pekkoraft.internal.recovery.archive;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.recovery.archive.ClosingNodes.Progress;
 import io.pekkoraft.internal.recovery.archive.ClosingNodes.Report;
 import java.time.Duration;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <p>The job closes no node and declares no {@link FinalSegment}, so the next start does not need
  * the archive.
  */
-final class ShutdownUpload implements Job {
+final class ShutdownUpload implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownUpload.class);
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
@@ -70,7 +70,7 @@ final class ShutdownUpload implements Job {
         LOG.warn(
             "The nodes stop, although the archive may lack their last writes, so keep their data"
                 + " directories. {}",
-            Causes.reasonOf(e));
+            ExceptionCauses.reasonOf(e));
       }
     }
     return Next.after(RETRY_AFTER);

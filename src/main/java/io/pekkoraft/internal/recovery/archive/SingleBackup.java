@@ -27,7 +27,7 @@ public final class SingleBackup implements RestoreSource {
     this.cut =
         new ArchiveCut(
             new ArchivePosition(0, 0, info.time().toEpochMilli()),
-            new Generation(0, info.id()),
+            new ArchiveGeneration(0, info.id()),
             backup.format(),
             backup.positions());
   }

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.recovery.archive.ClosingNodes.Archived;
 import io.pekkoraft.internal.recovery.archive.ClosingNodes.Progress;
 import io.pekkoraft.internal.recovery.archive.ClosingNodes.Report;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * answer must have a majority of each group; see {@link io.pekkoraft.internal.core.group.WriteGate}
  * for the others.
  */
-final class StopAttempt implements Job {
+final class StopAttempt implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(StopAttempt.class);
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
@@ -50,7 +50,7 @@ final class StopAttempt implements Job {
   private Optional<Pending> pending = Optional.empty();
 
   private List<Report> participants = List.of();
-  private Optional<Stop> stop = Optional.empty();
+  private Optional<CloseAttempt> stop = Optional.empty();
   private Optional<BackupException> failure = Optional.empty();
 
   private enum State {
@@ -92,7 +92,7 @@ final class StopAttempt implements Job {
       var reply = pending.get().reply();
       return reply.isDone() ? enter(pending.get().nextState().get()) : Next.when(reply);
     } catch (RuntimeException e) {
-      return enter(++failures < MAX_FAILURES ? state : giveUp(Causes.reasonOf(e)));
+      return enter(++failures < MAX_FAILURES ? state : giveUp(ExceptionCauses.reasonOf(e)));
     }
   }
 
@@ -182,7 +182,7 @@ final class StopAttempt implements Job {
   }
 
   /** Lets the nodes open again, unless they were closed before this attempt. */
-  private boolean reopens(Stop failed) {
+  private boolean reopens(CloseAttempt failed) {
     if (participants.stream().anyMatch(it -> it.refusal().isPresent())) {
       return false;
     }

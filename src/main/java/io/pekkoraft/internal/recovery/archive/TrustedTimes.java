@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.core.common.clock.ClockReading;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.store.replica.Mutations.Stamp;
+import io.pekkoraft.internal.store.replica.Mutations.WriteMarker;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Records which times a point-in-time restore can rely on. It is part of the {@link Catalog}.
+ * Records which times a point-in-time restore can rely on. It is part of the {@link
+ * ArchiveCatalog}.
  *
  * <p>Offsets order the writes, but an operator asks for a time. The simple answer, to stop at the
  * first write with a later timestamp, fails after a clock was wrong. Example: at 10:30 the clocks
@@ -103,11 +104,11 @@ record TrustedTimes(
   }
 
   /** Adds the clock readings of the next segment, which has this number. */
-  TrustedTimes after(long number, Segment segment, RoundTimes round) {
+  TrustedTimes after(long number, ArchiveSegment segment, RoundTimes round) {
     var next = new Builder(number, round);
-    var stamps = segment.stamps();
-    stamps.forEach(next::addWrite);
-    round.began().ifPresent(began -> next.addRound(began, segment.to(), stamps.isEmpty()));
+    var writeMarkers = segment.writeMarkers();
+    writeMarkers.forEach(next::addWrite);
+    round.began().ifPresent(began -> next.addRound(began, segment.to(), writeMarkers.isEmpty()));
     next.dropShortestRanges();
     return new TrustedTimes(
         List.copyOf(next.result),
@@ -153,7 +154,7 @@ record TrustedTimes(
     }
 
     /** Adds the timestamp of a write. An implausible one ends the open range. */
-    void addWrite(Stamp write) {
+    void addWrite(WriteMarker write) {
       var millis = write.time().millis();
       var isInFuture = millis > round.endedMillis() + SKEW_MILLIS;
       var hasSteppedBack = isBeforeEndOfOpenRange(millis + MAX_COMMIT_MILLIS);

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -96,9 +96,10 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
   private boolean readsWithoutGap(ProjectionState generation) {
     return !generation.gap().isMissed()
         && generation.gap().acceptedTo() == 0
-        && Positions.sourcesOf(generation).stream()
+        && SourcePositions.sourcesOf(generation).stream()
             .anyMatch(
                 feed ->
-                    !feed.isOfStates() && Positions.mayHaveEntity(feed, content.persistenceId()));
+                    !feed.isOfStates()
+                        && SourcePositions.mayHaveEntity(feed, content.persistenceId()));
   }
 }

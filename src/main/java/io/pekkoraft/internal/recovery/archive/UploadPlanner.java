@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides what the next segment contains, and computes its {@link Catalog}. The {@link Archiver}
- * uploads the result. There are three cases:
+ * Decides what the next segment contains, and computes its {@link ArchiveCatalog}. The {@link
+ * Archiver} uploads the result. There are three cases:
  *
  * <ol>
  *   <li>The groups have committed new batches. The segment has them.
@@ -50,11 +50,11 @@ final class UploadPlanner {
   /**
    * The content of the next object.
    *
-   * @param segment the compressed {@link Segment}
+   * @param segment the compressed {@link ArchiveSegment}
    * @param isPartial whether acknowledged writes may remain, so that the next round should follow
    *     at once
    */
-  record Upload(Catalog catalog, byte[] segment, boolean isPartial) {}
+  record Upload(ArchiveCatalog catalog, byte[] segment, boolean isPartial) {}
 
   /**
    * The writes of the next segment.
@@ -63,7 +63,8 @@ final class UploadPlanner {
    * @param completeAt with this segment, the archive has all writes that were acknowledged before
    *     this time; empty if the segment is partial
    */
-  record Content(Catalog before, Segment segment, Optional<ClockReading> completeAt) {}
+  record Content(
+      ArchiveCatalog before, ArchiveSegment segment, Optional<ClockReading> completeAt) {}
 
   UploadPlanner(
       Archive archive,
@@ -92,14 +93,14 @@ final class UploadPlanner {
    *   <li>a refusal if the groups have other ids than those in the archive.
    * </ul>
    */
-  CompletableFuture<Content> fetch(Catalog before) {
+  CompletableFuture<Content> fetch(ArchiveCatalog before) {
     var began = clock.read();
     return cluster
         .survey()
         .thenCompose(
             surveys -> {
               var positions = surveys.stream().map(ArchivedCluster.Survey::newest).toList();
-              if (Catalog.clusterIdOf(positions) != before.clusterId()) {
+              if (ArchiveCatalog.clusterIdOf(positions) != before.clusterId()) {
                 throw OwnershipCheck.belongsToAnotherCluster(archive);
               }
               return before.startsNewChain()
@@ -110,18 +111,18 @@ final class UploadPlanner {
 
   /** Cases 1 and 2. */
   private CompletableFuture<Content> newWrites(
-      Catalog before, List<ArchivedCluster.Survey> surveys, ClockReading began) {
+      ArchiveCatalog before, List<ArchivedCluster.Survey> surveys, ClockReading began) {
     var needed = offsetToReach(before);
     var builder = new SegmentBuilder(before, surveys, segmentBytes);
     var segment =
         needed == before.end().offset() && builder.isIdle()
-            ? CompletableFuture.completedFuture(Segment.empty(needed, before.positions()))
+            ? CompletableFuture.completedFuture(ArchiveSegment.empty(needed, before.positions()))
             : cluster.watermark(needed).thenCompose(target -> build(builder, target));
     return segment.thenApply(
         it -> new Content(before, it, builder.isPartial() ? Optional.empty() : Optional.of(began)));
   }
 
-  private CompletableFuture<Segment> build(SegmentBuilder builder, long target) {
+  private CompletableFuture<ArchiveSegment> build(SegmentBuilder builder, long target) {
     return cluster.fences().thenCompose(fences -> builder.build(target, fences));
   }
 
@@ -130,7 +131,8 @@ final class UploadPlanner {
    *
    * @throws SegmentBuilder.MissingBatch if the next round should look for it again
    */
-  CompletableFuture<Content> skipOrThrow(Catalog before, SegmentBuilder.MissingBatch missing) {
+  CompletableFuture<Content> skipOrThrow(
+      ArchiveCatalog before, SegmentBuilder.MissingBatch missing) {
     if (!givesUpOn(missing)) {
       throw missing;
     }
@@ -140,19 +142,19 @@ final class UploadPlanner {
   }
 
   /** Case 3. The watermark follows the positions, so it covers all their writes. */
-  private CompletableFuture<Content> skipToPresent(Catalog before, ClockReading began) {
+  private CompletableFuture<Content> skipToPresent(ArchiveCatalog before, ClockReading began) {
     return cluster
         .ends()
         .thenCompose(
             groups ->
                 cluster
                     .watermark(offsetToReach(before))
-                    .thenApply(offset -> Segment.empty(offset, groups.positions())))
+                    .thenApply(offset -> ArchiveSegment.empty(offset, groups.positions())))
         .thenApply(segment -> new Content(before, segment, Optional.of(began)));
   }
 
   /** A new base backup can only be restored once the segments have reached its offset. */
-  private static long offsetToReach(Catalog catalog) {
+  private static long offsetToReach(ArchiveCatalog catalog) {
     return catalog.inventory().bases().stream()
         .mapToLong(BaseBackup::offset)
         .reduce(catalog.end().offset(), Math::max);
@@ -169,7 +171,7 @@ final class UploadPlanner {
   }
 
   /** Compresses a segment, and computes its catalog. */
-  Upload uploadOf(Generation generation, Content content) {
+  Upload uploadOf(ArchiveGeneration generation, Content content) {
     var before = content.before();
     var segment = content.segment();
     var round =

@@ -11,8 +11,8 @@
  * <p>Read the classes in this order:
  *
  * <ol>
- *   <li>What is stored: {@code Archive}, {@code Generation}, {@code Segment}, {@code Catalog} and
- *       {@code BackupChain}.
+ *   <li>What is stored: {@code Archive}, {@code ArchiveGeneration}, {@code ArchiveSegment}, {@code
+ *       ArchiveCatalog} and {@code BackupChain}.
  *   <li>How writes get there: {@code Archiver}, {@code UploadPlanner} and {@code SegmentBuilder}.
  *   <li>How they are restored: {@code RestorePlanner} and {@code RollForward}.
  *   <li>Protection from cloned disks, lost mounts and wrong clocks: {@code OwnershipCheck} and

@@ -76,7 +76,7 @@ public final class BackupNode implements Extension {
     return service;
   }
 
-  /** A new backup as {@link Frame}s. It begins at the first read; close it in any case. */
+  /** A new backup as {@link BackupFrame}s. It begins at the first read; close it in any case. */
   public InputStream stream() {
     var placed = scope;
     return new BackupStream(

@@ -7,9 +7,9 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
 import io.pekkoraft.internal.core.group.GroupNames;
@@ -207,7 +207,7 @@ public final class BackupSource implements BackupContent {
 
   /** Repeats an attempt until it succeeds, and returns its result. Blocks. */
   private <T> T patiently(Supplier<CompletableFuture<T>> attempt) {
-    return Stages.await(
+    return CompletionStages.await(
         ConsistentCut.patiently(
             attempt,
             ConsistentCut.PATIENCE,

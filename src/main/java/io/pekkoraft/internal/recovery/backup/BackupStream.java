@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.recovery.backup.Frame.Kind;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.recovery.backup.BackupFrame.Kind;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A backup as {@link Frame}s. Each chunk is fetched when the reader asks for it, so the reader sets
- * the pace for all nodes. A failure becomes the last frame. For one thread at a time.
+ * A backup as {@link BackupFrame}s. Each chunk is fetched when the reader asks for it, so the
+ * reader sets the pace for all nodes. A failure becomes the last frame. For one thread at a time.
  */
 final class BackupStream extends InputStream {
   private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
@@ -82,26 +82,27 @@ final class BackupStream extends InputStream {
         frame = (source == null ? open() : nextOfFile()).encode();
       } catch (RuntimeException e) {
         hasEnded = true;
-        var message = "The backup has failed: " + Causes.reasonOf(e);
+        var message = "The backup has failed: " + ExceptionCauses.reasonOf(e);
         LOG.warn("{}", message);
-        frame = Frame.failure(message + " See `pekko-raft ctl status`, and try again.").encode();
+        frame =
+            BackupFrame.failure(message + " See `pekko-raft ctl status`, and try again.").encode();
       }
     }
     return frame.hasRemaining();
   }
 
-  private Frame open() {
+  private BackupFrame open() {
     if (opening == null) {
       opening = opener.get();
     }
     source = awaitBriefly(opening);
     if (source == null) {
-      return Frame.of(Kind.WAITING);
+      return BackupFrame.of(Kind.WAITING);
     }
     files.addAll(source.files());
     var manifest = source.next(files.remove()).join();
     hasEnded = files.isEmpty(); // A cluster without the journal may have no machine group yet.
-    return new Frame(Kind.MANIFEST, manifest);
+    return new BackupFrame(Kind.MANIFEST, manifest);
   }
 
   /** Returns null if the result does not come in time. */
@@ -112,7 +113,7 @@ final class BackupStream extends InputStream {
         .join();
   }
 
-  private Frame nextOfFile() {
+  private BackupFrame nextOfFile() {
     Bytes content;
     try {
       reading = reading == null ? source.next(files.element()) : reading;
@@ -121,32 +122,32 @@ final class BackupStream extends InputStream {
       if (++restarts > MAX_RESTARTS) {
         throw e;
       }
-      LOG.warn("The backup begins again: {}", Causes.reasonOf(e));
+      LOG.warn("The backup begins again: {}", ExceptionCauses.reasonOf(e));
       return restart();
     }
     if (content == null) {
-      return Frame.of(Kind.WAITING);
+      return BackupFrame.of(Kind.WAITING);
     }
     reading = null;
     if (content.size() > 0) {
-      return new Frame(Kind.DATA, content);
+      return new BackupFrame(Kind.DATA, content);
     }
     files.remove();
     hasEnded = files.isEmpty();
-    return Frame.of(Kind.END_OF_FILE);
+    return BackupFrame.of(Kind.END_OF_FILE);
   }
 
   /**
    * Begins the backup again after a failed read. The replica has probably died or is damaged, so
    * its group gets another leader, from which the next attempt reads.
    */
-  private Frame restart() {
+  private BackupFrame restart() {
     source.close();
     source = null;
     opening = null;
     reading = null;
     files.clear();
-    return Frame.of(Kind.RESTART);
+    return BackupFrame.of(Kind.RESTART);
   }
 
   @Override

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.recovery.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Sha256;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import java.security.MessageDigest;
 import java.util.HexFormat;
@@ -73,8 +73,8 @@ public final class BackupUpload implements AutoCloseable {
 
   /** Like {@link #putAll}, for the next file of the source. */
   public void put(String file, BackupFiles source, IntConsumer onChunk) {
-    var chunk = Stages.await(source.next(file));
-    for (; chunk.size() > 0; chunk = Stages.await(source.next(file))) {
+    var chunk = CompletionStages.await(source.next(file));
+    for (; chunk.size() > 0; chunk = CompletionStages.await(source.next(file))) {
       onChunk.accept(chunk.size());
       append(file, chunk);
     }

@@ -6,7 +6,7 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import io.pekkoraft.internal.core.common.values.BackupProgressValue;
-import io.pekkoraft.internal.recovery.backup.Frame.Kind;
+import io.pekkoraft.internal.recovery.backup.BackupFrame.Kind;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Stores a stream of {@link Frame}s as a {@link BackupDirectory}. For one use. */
+/** Stores a stream of {@link BackupFrame}s as a {@link BackupDirectory}. For one use. */
 public final class BackupWriter {
   public static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
@@ -137,9 +137,9 @@ public final class BackupWriter {
     upload.endFile(file);
   }
 
-  private Frame next(DataInputStream in, Kind... expected) {
+  private BackupFrame next(DataInputStream in, Kind... expected) {
     while (!isCancelled.getAsBoolean()) {
-      var frame = Frame.read(in);
+      var frame = BackupFrame.read(in);
       if (List.of(expected).contains(frame.kind())) {
         return frame;
       } else if (frame.kind() == Kind.RESTART) {

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.recovery.backup;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Fence;
@@ -109,7 +109,8 @@ public final class ConsistentCut {
             group ->
                 clock.orTimeout(pauses.get(group).thenApply(WriterPauses.Pause::lastBatch), limit),
             group -> clock.orTimeout(readFence(data, group).copy(), limit))
-        .thenCompose(fences -> Stages.all(pauses).thenApply(all -> positionsOf(all, fences)))
+        .thenCompose(
+            fences -> CompletionStages.all(pauses).thenApply(all -> positionsOf(all, fences)))
         // A pause that begins only after the attempt has failed is ended then.
         .whenComplete(
             (cut, failure) -> pauses.forEach(pause -> pause.thenAccept(it -> it.resume().run())));
@@ -164,7 +165,7 @@ public final class ConsistentCut {
               var leader = new CompletableFuture<PeerId>();
               var admin = data.placement().group(group).admin();
               Consumer<RaftStatus> found = status -> leader.complete(status.id());
-              Stages.all(
+              CompletionStages.all(
                       admin.peers().stream()
                           .map(admin::status)
                           .map(
@@ -185,7 +186,7 @@ public final class ConsistentCut {
    */
   public static <T> CompletableFuture<List<T>> forAll(
       int groups, IntFunction<? extends CompletionStage<T>> request, String problem) {
-    return Stages.all(
+    return CompletionStages.all(
         IntStream.range(0, groups)
             .mapToObj(
                 group ->
@@ -205,7 +206,7 @@ public final class ConsistentCut {
             + " "
             + problem
             + " ("
-            + Causes.reasonOf(cause)
+            + ExceptionCauses.reasonOf(cause)
             + ").",
         cause);
   }

@@ -4,9 +4,9 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.raft.rules.snapshot.Checksum;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import io.pekkoraft.internal.store.transfer.CheckpointService;
 import io.pekkoraft.internal.store.transfer.CheckpointService.RemoteCheckpoint;
@@ -125,13 +125,13 @@ final class EventGroupFiles implements AutoCloseable {
   static final class LaterBatches {
 
     private final BatchPosition end;
-    private final Function<BatchPosition, CompletableFuture<Backlog.Page>> pageAfter;
+    private final Function<BatchPosition, CompletableFuture<RetainedBatches.Page>> pageAfter;
     private BatchPosition position;
 
     LaterBatches(
         BatchPosition checkpoint,
         BatchPosition end,
-        Function<BatchPosition, CompletableFuture<Backlog.Page>> pageAfter) {
+        Function<BatchPosition, CompletableFuture<RetainedBatches.Page>> pageAfter) {
       this.position = checkpoint.orStartOf(end.group());
       this.end = end;
       this.pageAfter = pageAfter;

@@ -6,9 +6,9 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
@@ -190,7 +190,7 @@ public final class MachineSnapshots {
                   (leader, noLeader) ->
                       Optional.ofNullable(leader).map(it -> LogEnd.of(it, countsElapsedTime))));
     }
-    return Stages.all(requests.values())
+    return CompletionStages.all(requests.values())
         .thenApply(
             done -> {
               var ends = new TreeMap<String, Optional<LogEnd>>();
@@ -239,7 +239,11 @@ public final class MachineSnapshots {
         .filter(problem -> problem.groups().contains(group))
         .map(Problem::description)
         .findFirst()
-        .orElse("The machine group " + group + " gives no snapshot: " + Causes.reasonOf(failure));
+        .orElse(
+            "The machine group "
+                + group
+                + " gives no snapshot: "
+                + ExceptionCauses.reasonOf(failure));
   }
 
   private CompletableFuture<Copy> copy(String group, BooleanSupplier isCancelled) {
@@ -287,7 +291,7 @@ public final class MachineSnapshots {
         (done, failure) -> {
           if (failure != null) {
             copy.close();
-            throw new SnapshotException(Causes.reasonOf(failure), failure);
+            throw new SnapshotException(ExceptionCauses.reasonOf(failure), failure);
           }
           return copy;
         });

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.export;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
@@ -54,7 +54,7 @@ public record ExportOffset(long next) {
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedStage(
-                    Causes.unwrapped(failure) instanceof SequenceConflict
+                    ExceptionCauses.unwrapped(failure) instanceof SequenceConflict
                         ? new SequenceConflict(
                             "The offset "
                                 + offset

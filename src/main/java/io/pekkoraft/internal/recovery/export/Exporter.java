@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.recovery.export;
 
-import io.pekkoraft.internal.recovery.export.Line.Selection;
+import io.pekkoraft.internal.recovery.export.ExportLine.Selection;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.GroupContent;
 import java.time.Instant;
@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 
-/** Turns restored event groups into the {@link Line}s of an export. The methods block. */
+/** Turns restored event groups into the {@link ExportLine}s of an export. The methods block. */
 public final class Exporter {
   private Exporter() {}
 
@@ -24,9 +24,9 @@ public final class Exporter {
       Instant time,
       long next,
       List<ReadHandle> groups,
-      Consumer<Line> out,
+      Consumer<ExportLine> out,
       DoubleConsumer progress) {
-    new Lines(selection, next, out)
+    new ExportLines(selection, next, out)
         .write(time, () -> groups.stream().map(GroupContent::new), progress);
   }
 

@@ -12,7 +12,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Locale;
 
-/** Binds a {@link Line} to JSON. An empty {@code Optional} is left out. */
+/** Binds a {@link ExportLine} to JSON. An empty {@code Optional} is left out. */
 public final class LineJson {
   private LineJson() {}
 

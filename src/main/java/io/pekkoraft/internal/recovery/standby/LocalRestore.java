@@ -4,9 +4,9 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.values.BackupInfoValue;
 import io.pekkoraft.internal.core.common.values.BackupProgressValue;
@@ -45,13 +45,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The standbys take their steps at the same time, in rounds. They wait only for each other, so
  * no round needs a pause, and they read the same files at about the same time.
  *
- * <p>The source may be read-only, so the {@link Coordination} is in the unfinished part of the
- * first directory, which is published last. Example: the process is killed after it has published
- * the second of three directories. The repeated command finds the decision with the ids of the new
- * cluster in the first directory, and so the other two join the same cluster. Each directory is
- * marked with the id of the run, so a directory of another run is rejected.
+ * <p>The source may be read-only, so the {@link StandbyCoordination} is in the unfinished part of
+ * the first directory, which is published last. Example: the process is killed after it has
+ * published the second of three directories. The repeated command finds the decision with the ids
+ * of the new cluster in the first directory, and so the other two join the same cluster. Each
+ * directory is marked with the id of the run, so a directory of another run is rejected.
  */
-public final class LocalRestore implements Job {
+public final class LocalRestore implements BackgroundJob {
   private static final long MEMORY_BYTES = 64 << 20;
 
   /** Below this size, the data is loaded too soon for {@link Standby#rehearse} to save time. */
@@ -69,8 +69,8 @@ public final class LocalRestore implements Job {
   private final Standby.Environment environment;
   private final List<Path> paths;
   private final RestoreSource.Selection selection;
-  private final Coordination coordination;
-  private final Coordination.Plan plan;
+  private final StandbyCoordination coordination;
+  private final StandbyCoordination.Plan plan;
   private final boolean keepsDataAfterFailure;
   private final List<NewDirectory> directories = new ArrayList<>();
 
@@ -122,13 +122,13 @@ public final class LocalRestore implements Job {
     requireSeparate(source);
 
     this.coordination =
-        new Coordination(new DirectoryStore(StandbyDirectory.coordinationIn(paths.get(0))));
+        new StandbyCoordination(new DirectoryStore(StandbyDirectory.coordinationIn(paths.get(0))));
     var earlierRun = StandbyDirectory.runIn(paths.get(0), coordination);
     var earlier = earlierRun.flatMap(run -> coordination.plan());
     this.plan =
         earlier.orElseGet(
             () ->
-                new Coordination.Plan(
+                new StandbyCoordination.Plan(
                     earlierRun.orElseGet(() -> UUID.randomUUID() + " " + command),
                     "",
                     source.clusterId(),
@@ -246,7 +246,7 @@ public final class LocalRestore implements Job {
       }
       return advance();
     } catch (RuntimeException e) {
-      var cause = Causes.unwrapped(e);
+      var cause = ExceptionCauses.unwrapped(e);
       if (cause instanceof Error error) {
         throw error;
       }
@@ -274,7 +274,7 @@ public final class LocalRestore implements Job {
       }
       throw e instanceof BackupException known
           ? known
-          : failure("The restore can't begin: " + Causes.reasonOf(e), e);
+          : failure("The restore can't begin: " + ExceptionCauses.reasonOf(e), e);
     }
   }
 
@@ -315,7 +315,7 @@ public final class LocalRestore implements Job {
                         it::step, due.size() == 1 ? Runnable::run : environment.compactions()))
             .toList();
     // This waits for all steps even if one fails, so that no thread writes during the cleanup.
-    Stages.await(CompletableFuture.allOf(steps.toArray(CompletableFuture[]::new)));
+    CompletionStages.await(CompletableFuture.allOf(steps.toArray(CompletableFuture[]::new)));
     var results = steps.stream().map(CompletableFuture::join).toList();
     IntStream.range(0, due.size())
         .filter(index -> results.get(index).equals(Next.END))
@@ -357,7 +357,8 @@ public final class LocalRestore implements Job {
         // The repetition then applies the segments since the last successful flush again.
       }
       return failure(
-          "The restore has stopped. Repeat it to resume. The cause: " + Causes.reasonOf(cause),
+          "The restore has stopped. Repeat it to resume. The cause: "
+              + ExceptionCauses.reasonOf(cause),
           cause);
     }
     undo(cause);

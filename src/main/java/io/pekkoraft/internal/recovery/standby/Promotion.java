@@ -54,10 +54,10 @@ public final class Promotion {
   private final Archive archive;
   private final ArchiveTail tail;
   private final ArchivedStops stops;
-  private final Coordination coordination;
+  private final StandbyCoordination coordination;
   private final SystemClock clock;
   private final Runnable pause;
-  private final Coordination.Plan plan;
+  private final StandbyCoordination.Plan plan;
   private final List<NewCluster.Directory> nodes;
 
   private boolean isForced;
@@ -81,7 +81,7 @@ public final class Promotion {
   private Choice choice;
 
   /** Known in {@code REPEATING} and {@code PROMOTED}. */
-  private Coordination.Decision decision;
+  private StandbyCoordination.Decision decision;
 
   /** The comments say what each state does, and what remains if the command stops after it. */
   private enum State {
@@ -118,7 +118,8 @@ public final class Promotion {
   /**
    * @param pause waits a little, while the nodes are expected to report
    */
-  public Promotion(Archive archive, Coordination coordination, SystemClock clock, Runnable pause) {
+  public Promotion(
+      Archive archive, StandbyCoordination coordination, SystemClock clock, Runnable pause) {
     this.archive = archive;
     this.tail = new ArchiveTail(archive);
     this.stops = new ArchivedStops(archive);
@@ -134,7 +135,7 @@ public final class Promotion {
    *
    * @param isForced whether acknowledged writes may be lost, and the nodes need not be ready
    */
-  public Coordination.Decision run(boolean isForced) {
+  public StandbyCoordination.Decision run(boolean isForced) {
     this.isForced = isForced;
     var state = State.STARTING;
     while (state != State.PROMOTED) {
@@ -333,7 +334,7 @@ public final class Promotion {
       losses.add(OTHER_STANDBY);
     }
     decision =
-        new Coordination.Decision(
+        new StandbyCoordination.Decision(
             decision.state(),
             decision.cluster(),
             decision.highestOffset(),
@@ -500,7 +501,7 @@ public final class Promotion {
     }
   }
 
-  private Coordination.Decision decisionFor(
+  private StandbyCoordination.Decision decisionFor(
       Choice choice,
       List<String> losses,
       Optional<ArchivedStops.Takeover> takeover,
@@ -526,7 +527,7 @@ public final class Promotion {
         coordination.reports(plan).stream()
             .mapToLong(StandbyReport::offsetBound)
             .reduce(Math.max(archivedOffset, state.cut().offset()), Math::max);
-    return new Coordination.Decision(
+    return new StandbyCoordination.Decision(
         state,
         cluster,
         highest,

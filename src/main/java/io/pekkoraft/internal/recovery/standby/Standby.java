@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.standby;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.FounderStorage;
 import io.pekkoraft.internal.core.group.OfflineNode;
@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * standby reports the failures of the archive, and tries again. A step throws if the options or the
  * directory are wrong, or if the disk fails.
  */
-public final class Standby implements Job {
+public final class Standby implements BackgroundJob {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration POLL_INTERVAL_WHILE_FROZEN = Duration.ofMillis(100);
   private static final Duration ERASURE_POLL_INTERVAL = Duration.ofSeconds(10);
@@ -59,11 +59,11 @@ public final class Standby implements Job {
 
   private final Archive archive;
   private final RestoreSource tail;
-  private final Coordination coordination;
+  private final StandbyCoordination coordination;
   private final Options options;
   private final Environment environment;
   private final StandbyDirectory directory;
-  private final Reporter reporter;
+  private final StandbyReporter reporter;
   private final StandbyScrub scrub;
   private final Stopwatch sincePoll;
   private final Stopwatch sinceErasureLook;
@@ -72,14 +72,14 @@ public final class Standby implements Job {
   private Phase phase = Phase.JOINING;
 
   // Known after the phase JOINING.
-  private Coordination.Plan plan;
+  private StandbyCoordination.Plan plan;
   private StandbyData.Groups groups;
   private @Nullable StandbyReplay replay;
 
   /** The newest cut that was found before the standby was frozen. */
   private Optional<ArchiveCut> goal = Optional.empty();
 
-  private Optional<Coordination.Decision> decision = Optional.empty();
+  private Optional<StandbyCoordination.Decision> decision = Optional.empty();
   private boolean isFrozen;
 
   /** The segment at which {@code ctl erase} last ran, as of the last look at the archive. */
@@ -169,8 +169,8 @@ public final class Standby implements Job {
       return text.toString();
     }
 
-    private Coordination.Node self() {
-      return new Coordination.Node(node, zone);
+    private StandbyCoordination.Node self() {
+      return new StandbyCoordination.Node(node, zone);
     }
   }
 
@@ -205,13 +205,16 @@ public final class Standby implements Job {
    * @throws BackupException if it has other data, or is in use
    */
   public Standby(
-      Archive archive, Coordination coordination, Options options, Environment environment) {
+      Archive archive, StandbyCoordination coordination, Options options, Environment environment) {
     this(new ArchiveTail(archive), coordination, options, environment);
   }
 
   /** Like the other constructor, for any source. Only an archive can be followed. */
   public Standby(
-      RestoreSource source, Coordination coordination, Options options, Environment environment) {
+      RestoreSource source,
+      StandbyCoordination coordination,
+      Options options,
+      Environment environment) {
     if (options.end().isEmpty() && !(source instanceof ArchiveTail)) {
       throw new IllegalArgumentException("A single backup can't be followed.");
     }
@@ -220,7 +223,7 @@ public final class Standby implements Job {
     this.coordination = coordination;
     this.options = options;
     this.environment = environment;
-    this.reporter = new Reporter(coordination, options.end().isEmpty(), environment);
+    this.reporter = new StandbyReporter(coordination, options.end().isEmpty(), environment);
     this.scrub = new StandbyScrub(environment.clock());
     this.sinceErasureLook = new Stopwatch(environment.clock());
     this.sincePoll = new Stopwatch(environment.clock());
@@ -421,7 +424,7 @@ public final class Standby implements Job {
     if (decision.filter(it -> !it.cluster().has(directory.id())).isPresent()) {
       return joinWithoutData(decision.get());
     }
-    decision.flatMap(Coordination.Decision::takeover).ifPresent(this::requireNotAbandoned);
+    decision.flatMap(StandbyCoordination.Decision::takeover).ifPresent(this::requireNotAbandoned);
     if (decision.isEmpty() && plan.end().isEmpty() && directory.hasBegunToFinish()) {
       throw new IllegalStateException(
           "["
@@ -458,7 +461,7 @@ public final class Standby implements Job {
     return Next.NOW;
   }
 
-  private void requireRecentOrPublished(Coordination.Decision decided) {
+  private void requireRecentOrPublished(StandbyCoordination.Decision decided) {
     if (coordination.reports(plan).stream()
         .noneMatch(it -> it.state() == StandbyReport.State.PROMOTED)) {
       decided.requireRecent(
@@ -472,14 +475,14 @@ public final class Standby implements Job {
     }
   }
 
-  private Coordination.Plan propose() {
+  private StandbyCoordination.Plan propose() {
     tail.refresh();
     var end = options.end().map(tail::select);
     var base = end.map(RestoreSource.Selection::base).orElseGet(() -> followed().newestBase());
     var shape = RestorePlan.shapeOf(base, options.target(), options.nodes());
     var id = UUID.randomUUID().toString();
     return coordination.propose(
-        new Coordination.Plan(
+        new StandbyCoordination.Plan(
             id,
             options.shared(),
             tail.clusterId(),
@@ -490,7 +493,7 @@ public final class Standby implements Job {
   }
 
   /** Whatever this directory has, the peers of its node may have voted elsewhere. */
-  private Next joinWithoutData(Coordination.Decision decided) {
+  private Next joinWithoutData(StandbyCoordination.Decision decided) {
     try {
       refresh(); // It throws if the decision is that of an earlier standby in this location.
     } catch (BackupException e) {
@@ -618,7 +621,7 @@ public final class Standby implements Job {
 
   // Finishing.
 
-  private Next finish(Coordination.Decision decided) {
+  private Next finish(StandbyCoordination.Decision decided) {
     if (!decided.cluster().has(directory.id())) {
       return joinWithoutData(decided);
     }
@@ -659,7 +662,7 @@ public final class Standby implements Job {
     succeeded();
     damage = Optional.empty();
     if (plan.end().isPresent() && options.run().isEmpty()) {
-      environment.out().accept(Coordination.REPEAT_ERASURES);
+      environment.out().accept(StandbyCoordination.REPEAT_ERASURES);
     }
     return end(
         (plan.end().isPresent() ? "The restore is complete." : "The standby is promoted.")
@@ -700,7 +703,7 @@ public final class Standby implements Job {
     }
   }
 
-  private boolean hasErasedFor(Coordination.Decision decided) {
+  private boolean hasErasedFor(StandbyCoordination.Decision decided) {
     var isDone = decided.erasure().map(it -> replay.erase(it, /* isFinal= */ true)).orElse(true);
     if (!isDone && !hasAnnouncedErasure) {
       hasAnnouncedErasure = true;

@@ -83,7 +83,7 @@ final class StandbyDirectory implements AutoCloseable {
   /**
    * @param id of the data directory. An emptied directory draws another one
    * @param snapshotsIn the subdirectory that has the snapshots
-   * @param token see {@link Coordination#mayFound}
+   * @param token see {@link StandbyCoordination#mayFound}
    * @param isPrepared whether the result only lacks renames
    * @param run see {@link Standby.Options#run}
    * @param cluster the id of the cluster for which the result is prepared; empty in version 0.3.0
@@ -118,8 +118,8 @@ final class StandbyDirectory implements AutoCloseable {
   /**
    * Describes the restore that has finished a directory, if its node ran its own command.
    *
-   * @param source see {@link Coordination.Plan#source}
-   * @param options see {@link Coordination.Plan#options}
+   * @param source see {@link StandbyCoordination.Plan#source}
+   * @param options see {@link StandbyCoordination.Plan#options}
    * @param time of the restored data
    */
   record Restored(long source, String options, Instant time) {}
@@ -192,7 +192,7 @@ final class StandbyDirectory implements AutoCloseable {
    * @param coordination the one in {@link #coordinationIn} this directory
    * @throws BackupException if a restore has finished the directory
    */
-  static Optional<String> runIn(Path path, Coordination coordination) {
+  static Optional<String> runIn(Path path, StandbyCoordination coordination) {
     try {
       if (!Files.isDirectory(path)) {
         return Optional.empty();
@@ -421,7 +421,7 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /** Does all that is needed before the renames. The data must be at the cut of the decision. */
-  void prepare(Coordination.Decision decision, StandbyData data) {
+  void prepare(StandbyCoordination.Decision decision, StandbyData data) {
     data.finish(decision.highestOffset(), decision.cluster().time());
     var copies =
         note.run().isPresent() ? archive : new DirectoryStore(staged.resolve(note.snapshotsIn()));

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.recovery.standby;
 
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.store.replica.NewStore;
 import java.time.Duration;
@@ -80,7 +80,7 @@ final class StandbyErasure {
     request = request.filter(it -> stores.containsAll(it.stores()));
     while (rewrite.isDone()) {
       if (rewritten != null && stores.contains(rewritten)) {
-        Stages.await(rewrite);
+        CompletionStages.await(rewrite);
       }
       rewritten =
           nextRequested().or(() -> stores.stream().filter(this::isDue).findFirst()).orElse(null);

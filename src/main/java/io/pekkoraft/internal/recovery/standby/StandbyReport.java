@@ -19,7 +19,7 @@ import java.util.SortedSet;
  * @param time by the node's wall clock
  */
 record StandbyReport(
-    Coordination.Node node,
+    StandbyCoordination.Node node,
     String directory,
     State state,
     SortedSet<Integer> groups,

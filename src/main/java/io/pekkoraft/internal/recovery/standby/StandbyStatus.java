@@ -64,7 +64,7 @@ public record StandbyStatus(
    * @param archive is read only after a promotion, and may be lost
    * @throws BackupException if the location has no standby, or can't be read
    */
-  public static StandbyStatus read(Coordination coordination, Archive archive, Instant now) {
+  public static StandbyStatus read(StandbyCoordination coordination, Archive archive, Instant now) {
     var plan = coordination.requirePlan();
     var decision = coordination.decision();
     return new StandbyStatus(

@@ -31,7 +31,7 @@ final class CallQueue {
   private final int maxListCalls;
   private final int maxLists;
   private final int maxBytes;
-  private final Deque<Call<?>> waiting = new ArrayDeque<>();
+  private final Deque<StoreRequest<?>> waiting = new ArrayDeque<>();
   private int listsInFlight;
   private long bytesInFlight;
 
@@ -46,7 +46,7 @@ final class CallQueue {
         (workload == Workload.LARGE_WRITE ? NODE_LARGE_WRITE_BYTES : NODE_BYTES) / groups;
   }
 
-  void add(Call<?> call) {
+  void add(StoreRequest<?> call) {
     waiting.add(call);
   }
 
@@ -55,12 +55,12 @@ final class CallQueue {
   }
 
   /** The calls of the next list; none while the window is full. */
-  List<Call<?>> takeList(long now) {
+  List<StoreRequest<?>> takeList(long now) {
     if (waiting.isEmpty() || isPaused || listsInFlight >= maxLists || bytesInFlight >= maxBytes) {
       return List.of();
     }
     // The first call always fits, or one that exceeds the window could never leave.
-    var list = new ArrayList<Call<?>>();
+    var list = new ArrayList<StoreRequest<?>>();
     var bytes = 0L;
     while (!waiting.isEmpty() && (list.isEmpty() || fits(waiting.getFirst(), list, bytes))) {
       var call = waiting.remove();
@@ -74,21 +74,21 @@ final class CallQueue {
     return list;
   }
 
-  private boolean fits(Call<?> next, List<Call<?>> list, long bytes) {
+  private boolean fits(StoreRequest<?> next, List<StoreRequest<?>> list, long bytes) {
     return list.size() < maxListCalls
         && bytes + next.bytes <= MAX_LIST_BYTES
         && Math.abs(next.deadlineNanos - list.get(0).deadlineNanos) <= TOLERANCE.toNanos() / 2;
   }
 
   /** A watch waits at the writer for events, so idle readers would fill the window. */
-  private static boolean countsAsInFlight(List<Call<?>> list) {
+  private static boolean countsAsInFlight(List<StoreRequest<?>> list) {
     return !list.isEmpty() && !list.get(0).request.waits();
   }
 
   /**
    * @param unserved those of the list that are to be sent again, before all others
    */
-  void ended(List<Call<?>> list, List<Call<?>> unserved) {
+  void ended(List<StoreRequest<?>> list, List<StoreRequest<?>> unserved) {
     listsInFlight -= countsAsInFlight(list) ? 1 : 0;
     list.forEach(call -> bytesInFlight -= call.bytes);
     for (var i = unserved.size() - 1; i >= 0; i--) {
@@ -97,7 +97,7 @@ final class CallQueue {
     isPaused |= !unserved.isEmpty();
   }
 
-  void drain(Consumer<Call<?>> action) {
+  void drain(Consumer<StoreRequest<?>> action) {
     while (!waiting.isEmpty()) {
       action.accept(waiting.remove());
     }

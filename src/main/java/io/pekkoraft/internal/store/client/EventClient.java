@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.store.client;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.SweepRequests.Swept;
 import io.pekkoraft.internal.store.replica.ReadHandle;
@@ -57,7 +57,7 @@ public interface EventClient {
   default <R> CompletionStage<List<R>> askAllGroups(
       IntFunction<EventRequest<R>> request, Duration timeout) {
     var requests = layout().numbers().stream().map(layout()::firstSliceOf).map(request::apply);
-    return Stages.all(requests.map(it -> ask(it, timeout)).toList());
+    return CompletionStages.all(requests.map(it -> ask(it, timeout)).toList());
   }
 
   /**
@@ -86,7 +86,7 @@ public interface EventClient {
         answers.add(ask(new FindBacklog(first, own, upTo, mayBeStale), timeout));
       }
     }
-    return Stages.all(answers).thenApply(SourceBacklog::union);
+    return CompletionStages.all(answers).thenApply(SourceBacklog::union);
   }
 
   /**
@@ -94,7 +94,7 @@ public interface EventClient {
    *
    * @param mayBeStale whether a deposed leader may answer
    */
-  CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout);
+  CompletionStage<DeletionHolds> holds(boolean mayBeStale, Duration timeout);
 
   /**
    * Sweeps the deleted events of an id that the projections have processed, and tells what is left.

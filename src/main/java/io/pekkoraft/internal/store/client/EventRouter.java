@@ -3,15 +3,15 @@ package io.pekkoraft.internal.store.client;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
-import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.pekko.MailboxLookup;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.writer.EventWriters;
@@ -36,7 +36,7 @@ public final class EventRouter implements EventClient {
   private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
   private final ActorSystem<?> system;
-  private final Ask ask;
+  private final LocalAsk ask;
   private final Placement placement;
   private final PeerSettings raft;
   private final EventWriters writers;
@@ -47,7 +47,7 @@ public final class EventRouter implements EventClient {
   private final List<ActorRef<WriterClient.Message>> clients;
 
   /** The calls that wait for {@link Placement#clusterVerified}, in order. Guarded by this. */
-  private final Set<Call<?>> held = new LinkedHashSet<>();
+  private final Set<StoreRequest<?>> held = new LinkedHashSet<>();
 
   private volatile boolean mayHold = true;
   private volatile boolean isPlaced;
@@ -64,7 +64,7 @@ public final class EventRouter implements EventClient {
       Optional<NodeStore> replicas,
       ProjectionProtocol projections) {
     this.system = system;
-    this.ask = Ask.in(system);
+    this.ask = LocalAsk.in(system);
     this.placement = placement;
     this.raft = raft;
     this.writers = writers;
@@ -86,7 +86,7 @@ public final class EventRouter implements EventClient {
     var transport = new WriterLink(system, placement, number, writers, projections);
     return system.systemActorOf(
         WriterClient.create(setupOf(number), transport, layout().count()),
-        Mailboxes.nameInGroup("raft-event-client", Placement.groupName(number)),
+        MailboxLookup.nameInGroup("raft-event-client", Placement.groupName(number)),
         RaftDispatchers.PEERS);
   }
 
@@ -126,13 +126,13 @@ public final class EventRouter implements EventClient {
             timeout.plus(TIMEOUT_MARGIN),
             Runnable::run,
             (value, failure) ->
-                Ask.completing(result)
+                LocalAsk.completing(result)
                     .accept(
                         value,
                         failure instanceof TimeoutException
                             ? new OutcomeUnknown(failure.getMessage())
                             : failure));
-    var call = new Call<>(request, ask.nanoTime(), timeout, callback);
+    var call = new StoreRequest<>(request, ask.nanoTime(), timeout, callback);
     if (mayHold && hold(call)) {
       result.whenComplete((value, failure) -> forget(call));
     } else {
@@ -149,11 +149,11 @@ public final class EventRouter implements EventClient {
   }
 
   @Override
-  public CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout) {
+  public CompletionStage<DeletionHolds> holds(boolean mayBeStale, Duration timeout) {
     return projections.holds(this, mayBeStale, timeout);
   }
 
-  private synchronized boolean hold(Call<?> call) {
+  private synchronized boolean hold(StoreRequest<?> call) {
     var holds = mayHold && (!held.isEmpty() || placement.isInUnverifiedCluster());
     if (holds) {
       held.add(call);
@@ -161,7 +161,7 @@ public final class EventRouter implements EventClient {
     return holds;
   }
 
-  private synchronized void forget(Call<?> call) {
+  private synchronized void forget(StoreRequest<?> call) {
     held.remove(call);
   }
 
@@ -174,7 +174,7 @@ public final class EventRouter implements EventClient {
     mayHold = false;
   }
 
-  private void route(Call<?> call) {
+  private void route(StoreRequest<?> call) {
     if (refusal != null) {
       call.complete(null, refusal);
     } else {

@@ -2,9 +2,9 @@ package io.pekkoraft.internal.store.client;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.transport.node.ClockedCalls;
 import io.pekkoraft.internal.core.transport.request.NodeService;
@@ -46,7 +46,7 @@ public final class EventServer implements NodeService {
             this::submit,
             MemoryBudget.get(system).bytesFor(MemoryBudget.Share.TRANSFERS),
             RaftDispatchers.blocking(system),
-            (delay, task) -> Timers.once(system.scheduler(), delay, task, dispatcher));
+            (delay, task) -> SchedulerTimers.once(system.scheduler(), delay, task, dispatcher));
   }
 
   /** Serves once the groups are placed. Until then, their configured number may be wrong. */
@@ -80,7 +80,7 @@ public final class EventServer implements NodeService {
         .thenApply(StatusReply::success)
         .exceptionallyCompose(
             failure ->
-                Causes.unwrapped(failure) instanceof RaftException refusal
+                ExceptionCauses.unwrapped(failure) instanceof RaftException refusal
                     ? CompletableFuture.completedStage(StatusReply.error(refusal))
                     : CompletableFuture.failedStage(failure));
   }

@@ -2,9 +2,9 @@ package io.pekkoraft.internal.store.client;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.store.EventRequest.ListIds;
 import io.pekkoraft.internal.store.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.store.IdSummary;
@@ -58,7 +58,7 @@ public final class IdListing {
   /** The result of {@link ListNamespaces} over all groups, sorted. */
   public static CompletionStage<List<String>> namespaces(EventClient client, Duration timeout) {
     var layout = client.layout();
-    return Stages.all(
+    return CompletionStages.all(
             layout.numbers().stream()
                 .map(it -> new ListNamespaces(layout.firstSliceOf(it), layout.lastSliceOf(it)))
                 .map(request -> client.ask(request, timeout))

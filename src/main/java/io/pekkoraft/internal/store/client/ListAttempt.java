@@ -2,7 +2,7 @@ package io.pekkoraft.internal.store.client;
 
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.store.EventRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * gets at once, so a write that has to wait delays no other. Thread-safe.
  */
 public final class ListAttempt {
-  private final List<Call<?>> calls;
+  private final List<StoreRequest<?>> calls;
   private final Duration timeout;
   private final CompletableFuture<StatusReply<Done>> end = new CompletableFuture<>();
 
@@ -32,7 +32,7 @@ public final class ListAttempt {
 
   private @Nullable Throwable reason;
 
-  ListAttempt(List<Call<?>> calls, Duration timeout) {
+  ListAttempt(List<StoreRequest<?>> calls, Duration timeout) {
     this.calls = calls;
     this.timeout = timeout;
   }
@@ -52,7 +52,7 @@ public final class ListAttempt {
   /** Takes the outcome of a request, unless it has one. */
   public void answer(int position, @Nullable Object result, @Nullable Throwable failure) {
     var call = calls.get(position);
-    var repeats = Call.repeatsAfter(failure);
+    var repeats = StoreRequest.repeatsAfter(failure);
     boolean isLast;
     synchronized (this) {
       if (answered.get(position)) {
@@ -76,7 +76,7 @@ public final class ListAttempt {
 
   /** Fails the requests that have no outcome yet. After a timeout, theirs is unknown. */
   public void failRest(Throwable failure) {
-    var cause = Causes.unwrapped(failure);
+    var cause = ExceptionCauses.unwrapped(failure);
     var outcome =
         cause instanceof TimeoutException ? new OutcomeUnknown(cause.getMessage()) : cause;
     for (var position = 0; position < calls.size(); position++) {
@@ -94,8 +94,8 @@ public final class ListAttempt {
   }
 
   /** The calls that must be sent again. */
-  synchronized List<Call<?>> unserved() {
-    var rest = new ArrayList<Call<?>>();
+  synchronized List<StoreRequest<?>> unserved() {
+    var rest = new ArrayList<StoreRequest<?>>();
     unserved.stream().forEach(position -> rest.add(calls.get(position)));
     return rest;
   }

@@ -4,7 +4,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.SizeLimit;
 import io.pekkoraft.internal.store.Workload;
 import java.util.ArrayList;
@@ -31,14 +31,14 @@ final class ListFormat {
   /**
    * @param group its number, which is the same in all entries of a list
    */
-  record Entry(int group, int position, Sender sender, EventRequest<?> request) {}
+  record Entry(int group, int position, RequestSender sender, EventRequest<?> request) {}
 
   /** Answers the requests that can't be sent, and leaves them out. */
   static ByteString writeRequests(
       RequestFormat format,
       int group,
       ListAttempt list,
-      Function<EventRequest<?>, Sender> senderOf) {
+      Function<EventRequest<?>, RequestSender> senderOf) {
     var out = new RecordOutput().number(MARK).number(group);
     for (var position = 0; position < list.size(); position++) {
       var request = list.request(position);

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.client;
 
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.store.Workload;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.replica.ReadHandle;
@@ -24,7 +24,7 @@ final class LocalReplicaReads {
   /** A read that takes longer indicates a stalled disk, or a replica that is being reloaded. */
   private static final Duration TIMEOUT = Duration.ofMillis(500);
 
-  private final Ask ask;
+  private final LocalAsk ask;
 
   /** Empty on a node without a data directory. */
   private final Optional<NodeStore> store;
@@ -35,7 +35,7 @@ final class LocalReplicaReads {
    */
   private final AtomicInteger stalledReads = new AtomicInteger();
 
-  LocalReplicaReads(Ask ask, Optional<NodeStore> store) {
+  LocalReplicaReads(LocalAsk ask, Optional<NodeStore> store) {
     this.ask = ask;
     this.store = store;
   }

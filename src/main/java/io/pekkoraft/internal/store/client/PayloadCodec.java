@@ -8,8 +8,8 @@ import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.raft.serialization.Deserializer;
 import io.pekkoraft.internal.store.Payload;
 import java.util.Optional;
@@ -55,7 +55,7 @@ public final class PayloadCodec {
     return start(() -> withTransportInformation(() -> write(value, onReadBack)))
         .exceptionally(
             failure -> {
-              var described = new ApplicationFailure(Causes.unwrapped(failure));
+              var described = new ApplicationFailure(ExceptionCauses.unwrapped(failure));
               throw new CommandRefused(
                   CommandRefused.Reason.NOT_SERIALIZABLE,
                   value.getClass().getName()
@@ -93,7 +93,7 @@ public final class PayloadCodec {
 
   /** Deserializes a value, or throws the exception of its serializer. */
   public Object decode(Payload payload) {
-    return Stages.await(decodeAsync(payload));
+    return CompletionStages.await(decodeAsync(payload));
   }
 
   /** Like {@link #decode}, but does not wait for an {@code AsyncSerializer}, and does not throw. */

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.client;
 
-import io.pekkoraft.internal.store.Holds;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.schema.ProjectionDecider;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -15,5 +15,5 @@ public interface ProjectionProtocol {
   RequestFormat requestFormat();
 
   /** Implements {@link EventClient#holds} with requests that it sends through {@code client}. */
-  CompletionStage<Holds> holds(EventClient client, boolean mayBeStale, Duration timeout);
+  CompletionStage<DeletionHolds> holds(EventClient client, boolean mayBeStale, Duration timeout);
 }

@@ -50,7 +50,7 @@ import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
 import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
@@ -210,9 +210,9 @@ public final class RequestFormat {
     return kinds.stream().<Class<?>>map(Kind::type).toList();
   }
 
-  record Received(Sender sender, EventRequest<?> request) {}
+  record Received(RequestSender sender, EventRequest<?> request) {}
 
-  <R> void writeRequest(RecordOutput out, Sender sender, EventRequest<R> request) {
+  <R> void writeRequest(RecordOutput out, RequestSender sender, EventRequest<R> request) {
     var kind = kindOf(request);
     out.text(kind.manifest).number(sender.uid()).list(sender.evicted(), RecordOutput::number);
     kind.request.write.accept(out, request);
@@ -222,7 +222,7 @@ public final class RequestFormat {
     var manifest = in.text();
     for (var kind : kinds) {
       if (kind.manifest.equals(manifest)) {
-        var sender = new Sender(in.number(), in.list(RecordInput::number));
+        var sender = new RequestSender(in.number(), in.list(RecordInput::number));
         return new Received(sender, kind.request.read.apply(in));
       }
     }

@@ -46,8 +46,9 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   private boolean isFlushQueued;
   private long expiryCheckedAt;
 
-  /** Other classes send only {@link Call}s. */
-  public sealed interface Message extends DeadLetterSuppression permits Call, Answered, Due {}
+  /** Other classes send only {@link StoreRequest}s. */
+  public sealed interface Message extends DeadLetterSuppression
+      permits StoreRequest, Answered, Due {}
 
   private record Answered(PeerReply reply) implements Message {}
 
@@ -92,14 +93,14 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   @Override
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Call.class, this::onCall)
+        .onMessage(StoreRequest.class, this::onCall)
         .onMessage(Answered.class, this::onAnswered)
         .onMessageEquals(Due.FLUSH, this::onFlush)
         .onMessageEquals(Due.TICK, this::onTick)
         .build();
   }
 
-  private Behavior<Message> onCall(Call<?> call) {
+  private Behavior<Message> onCall(StoreRequest<?> call) {
     queues.get(call.request.workload()).add(call);
     if (!isFlushQueued) {
       isFlushQueued = true;
@@ -155,12 +156,12 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   /** A list as one request of the {@link RequestRetrier}. */
   private final class RequestList implements PendingRequest.Callback<Done> {
     private final CallQueue queue;
-    private final List<Call<?>> calls;
+    private final List<StoreRequest<?>> calls;
 
     /** The latest that was sent. The retrier makes no other until it has ended. */
     private @Nullable ListAttempt attempt;
 
-    RequestList(CallQueue queue, List<Call<?>> calls) {
+    RequestList(CallQueue queue, List<StoreRequest<?>> calls) {
       this.queue = queue;
       this.calls = calls;
     }
@@ -191,7 +192,7 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
       queue.ended(calls, unserved());
     }
 
-    private List<Call<?>> unserved() {
+    private List<StoreRequest<?>> unserved() {
       return attempt == null ? calls : attempt.unserved();
     }
 

@@ -4,12 +4,12 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.transport.node.ClockedCalls;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.store.EventRequest;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.Workload;
 import io.pekkoraft.internal.store.writer.EventWriters;
 import io.pekkoraft.internal.store.writer.WriterRequest;
@@ -22,7 +22,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /** Takes a list to the writer of this node, or to the {@link EventServer} of another. */
 final class WriterLink implements EventTransport {
-  private final Ask ask;
+  private final LocalAsk ask;
   private final Placement placement;
   private final int group;
   private final EventWriters writers;
@@ -41,12 +41,12 @@ final class WriterLink implements EventTransport {
       int group,
       EventWriters writers,
       ProjectionProtocol projections) {
-    this.ask = Ask.in(system);
+    this.ask = LocalAsk.in(system);
     this.placement = placement;
     this.group = group;
     this.writers = writers;
     this.projections = projections;
-    this.uid = placement.incarnation().map(NodeIncarnation::uid).orElse(Sender.LOCAL.uid());
+    this.uid = placement.incarnation().map(NodeIncarnation::uid).orElse(RequestSender.LOCAL.uid());
     this.node = placement.node();
     this.executor = RaftDispatchers.blocking(system);
   }
@@ -118,7 +118,7 @@ final class WriterLink implements EventTransport {
             });
   }
 
-  private Sender senderOf(EventRequest<?> request) {
-    return Sender.of(request, uid, placement.evictions());
+  private RequestSender senderOf(EventRequest<?> request) {
+    return RequestSender.of(request, uid, placement.evictions());
   }
 }

@@ -3,17 +3,17 @@ package io.pekkoraft.internal.store.plugin;
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.pekko.TraceContext;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.PersistenceIds;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.group.EntityTraffic;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.client.EventClient;
-import io.pekkoraft.internal.store.reader.Readers;
+import io.pekkoraft.internal.store.reader.NodeReaders;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,12 +28,12 @@ import scala.util.Try;
 public final class PluginStore implements ApplicationValues {
   private static final String DISPATCHER = "replay-dispatcher";
 
-  private final Plugins shared;
+  private final PluginServices shared;
   private final Try<Namespace> namespace;
   private final SkipList skipList;
   private final Executor executor;
 
-  private PluginStore(Plugins shared, Config section, String path) {
+  private PluginStore(PluginServices shared, Config section, String path) {
     this.shared = shared;
     this.namespace = Try.apply(() -> shared.sections.namespaceOf(path, section));
     this.skipList = SkipList.of(path, section);
@@ -45,7 +45,7 @@ public final class PluginStore implements ApplicationValues {
 
   /** Takes the arguments that Pekko passes to a plugin. */
   public static PluginStore of(ClassicActorSystemProvider system, Config section, String path) {
-    return new PluginStore(Plugins.get(system), section, path);
+    return new PluginStore(PluginServices.get(system), section, path);
   }
 
   /**
@@ -90,7 +90,7 @@ public final class PluginStore implements ApplicationValues {
     return shared.clock();
   }
 
-  public Readers readers() {
+  public NodeReaders readers() {
     return shared.readers();
   }
 
@@ -100,7 +100,7 @@ public final class PluginStore implements ApplicationValues {
   }
 
   public CompletionStage<Optional<Object>> decodeIfPresent(Optional<Payload> payload) {
-    return Stages.mapIfPresent(payload, this::decode);
+    return CompletionStages.mapIfPresent(payload, this::decode);
   }
 
   public boolean hasAsyncSerializer() {
@@ -177,7 +177,7 @@ public final class PluginStore implements ApplicationValues {
   @Override
   public <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {
     var result = new CompletableFuture<R>();
-    stage.whenCompleteAsync(TraceContext.wrap(Ask.completing(result)), executor);
+    stage.whenCompleteAsync(TraceContext.wrap(LocalAsk.completing(result)), executor);
     return result;
   }
 
@@ -190,7 +190,7 @@ public final class PluginStore implements ApplicationValues {
               if (failure == null) {
                 promise.success(result);
               } else {
-                promise.failure(Causes.unwrapped(failure));
+                promise.failure(ExceptionCauses.unwrapped(failure));
               }
             }));
     return promise.future();

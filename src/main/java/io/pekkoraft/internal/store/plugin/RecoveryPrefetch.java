@@ -4,7 +4,7 @@ import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Replay;
 import io.pekkoraft.internal.store.FeedPage;
-import io.pekkoraft.internal.store.Loaded;
+import io.pekkoraft.internal.store.LoadedEntity;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -60,7 +60,7 @@ public final class RecoveryPrefetch {
   }
 
   /** Call it before the request is sent. Returns the consumer of the result. */
-  public synchronized Consumer<Loaded> begin(String id, ActorRef actor) {
+  public synchronized Consumer<LoadedEntity> begin(String id, ActorRef actor) {
     discard(id);
     discardOf(actor);
     var prefetch = new Prefetch(id, actor);
@@ -71,7 +71,7 @@ public final class RecoveryPrefetch {
   }
 
   /** A result whose entry was discarded meanwhile may lack a write, and is dropped. */
-  private synchronized void fill(Prefetch prefetch, Loaded loaded) {
+  private synchronized void fill(Prefetch prefetch, LoadedEntity loaded) {
     if (byId.get(prefetch.id) == prefetch) {
       prefetch.page = loaded.page();
       prefetch.fromSequenceNr = loaded.snapshot().map(SnapshotRecord::sequenceNr).orElse(0L) + 1;

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.store.reader;
 import io.pekkoraft.internal.core.common.util.MessageBatcher;
 import io.pekkoraft.internal.core.common.util.MessageBatcher.Batch;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -53,7 +53,8 @@ public final class ActorHost implements ReaderHost {
 
   @Override
   public void schedule(Duration delay, Runnable task) {
-    Timers.once(system.scheduler(), delay, () -> execute(task), RaftDispatchers.peers(system));
+    SchedulerTimers.once(
+        system.scheduler(), delay, () -> execute(task), RaftDispatchers.peers(system));
   }
 
   @Override

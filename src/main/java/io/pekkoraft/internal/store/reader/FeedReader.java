@@ -3,8 +3,8 @@ package io.pekkoraft.internal.store.reader;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.Watch;
@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the feeds of a query by offset, with a {@link Cursor} for each feed in each group. An
+ * Merges the feeds of a query by offset, with a {@link FeedCursor} for each feed in each group. An
  * entry is delivered once no cursor can have an earlier one. While the consumer works on a chunk,
  * the reader fetches at most one further page for each cursor. The public methods are thread-safe.
  */
@@ -39,16 +39,16 @@ public final class FeedReader {
    * If the first cursor has an entry, no group can deliver an earlier one. If it has none, the
    * merge waits for it. Of equal bounds, that of an entry is first: offsets are unique.
    */
-  private static final Comparator<Cursor> NEXT_FIRST =
-      Comparator.comparingLong(Cursor::bound).thenComparing(cursor -> !cursor.hasEntry());
+  private static final Comparator<FeedCursor> NEXT_FIRST =
+      Comparator.comparingLong(FeedCursor::bound).thenComparing(cursor -> !cursor.hasEntry());
 
   final boolean isListed;
 
-  private final Readers readers;
+  private final NodeReaders readers;
   private final FeedQuery query;
   private List<GroupWatch> groups = List.of();
 
-  private final List<Cursor> cursors = new ArrayList<>();
+  private final List<FeedCursor> cursors = new ArrayList<>();
 
   /** The requests that must be answered before the first entry. */
   private int checks;
@@ -66,16 +66,16 @@ public final class FeedReader {
   private @Nullable CompletableFuture<List<Entry>> demand;
 
   /** The cursor that held up the merge when it last stopped. */
-  private @Nullable Cursor awaited;
+  private @Nullable FeedCursor awaited;
 
   private boolean hasEnded;
   private @Nullable Throwable failure;
   private volatile long behindSinceMillis = CAUGHT_UP;
 
-  /** See {@link Readers#openForProjection}; empty for an ordinary query. */
+  /** See {@link NodeReaders#openForProjection}; empty for an ordinary query. */
   private final Optional<Supplier<CompletionStage<?>>> onGap;
 
-  /** See {@link Readers#openForProjection}. */
+  /** See {@link NodeReaders#openForProjection}. */
   private final Map<Feed, Long> removedTo;
 
   /** The calls of {@link #onGap} that have not completed. */
@@ -93,7 +93,7 @@ public final class FeedReader {
   private final Set<GroupWatch> reportedGroups = new LinkedHashSet<>();
 
   FeedReader(
-      Readers readers,
+      NodeReaders readers,
       FeedQuery query,
       boolean isListed,
       Map<Feed, Long> removedTo,
@@ -168,7 +168,7 @@ public final class FeedReader {
                   if (cause == null) {
                     advance();
                   } else {
-                    finish(Causes.unwrapped(cause));
+                    finish(ExceptionCauses.unwrapped(cause));
                   }
                 }));
   }
@@ -179,7 +179,7 @@ public final class FeedReader {
     for (var group : groups) {
       var ofGroup =
           query.feeds().stream()
-              .map(feed -> new Cursor(readers, this, query, feed, group))
+              .map(feed -> new FeedCursor(readers, this, query, feed, group))
               .toList();
       cursors.addAll(ofGroup);
       ofGroup.forEach(group::subscribe);
@@ -263,7 +263,7 @@ public final class FeedReader {
       } else {
         var written = chunk.get(0).timestamp(); // An id has none.
         behindSinceMillis = written > 0 ? written : readers.host.currentTimeMillis();
-        cursors.forEach(Cursor::readAhead);
+        cursors.forEach(FeedCursor::readAhead);
         reply(chunk);
       }
     }
@@ -325,7 +325,7 @@ public final class FeedReader {
     return chunk;
   }
 
-  private Cursor nextCursor() {
+  private FeedCursor nextCursor() {
     return Collections.min(cursors, NEXT_FIRST);
   }
 
@@ -333,7 +333,7 @@ public final class FeedReader {
   private void requestMore() {
     var next = nextCursor();
     awaited = next;
-    var pendingTo = cursors.stream().mapToLong(Cursor::pendingTo).max().orElseThrow();
+    var pendingTo = cursors.stream().mapToLong(FeedCursor::pendingTo).max().orElseThrow();
     if (pendingTo == 0) {
       behindSinceMillis = CAUGHT_UP;
       if (!query.isLive() || next.bound() == Long.MAX_VALUE) {
@@ -354,7 +354,7 @@ public final class FeedReader {
   private void reply(List<Entry> entries) {
     var waiting = demand;
     demand = null;
-    Ask.completing(waiting).accept(entries, failure);
+    LocalAsk.completing(waiting).accept(entries, failure);
   }
 
   /** A live reader outlasts any outage: a projection that restarts may apply an event twice. */
@@ -374,14 +374,14 @@ public final class FeedReader {
   }
 
   void dropBuffers() {
-    cursors.forEach(Cursor::dropBuffer);
+    cursors.forEach(FeedCursor::dropBuffer);
   }
 
   private void finish(@Nullable Throwable cause) {
     if (!hasEnded) {
       hasEnded = true;
       failure = cause;
-      cursors.forEach(Cursor::close);
+      cursors.forEach(FeedCursor::close);
       readers.budget.evict(this);
       readers.closed(this);
       advance();

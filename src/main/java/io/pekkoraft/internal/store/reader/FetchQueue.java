@@ -5,19 +5,19 @@ import java.util.Set;
 
 /** Limits the fetches that are under way, and so their memory and their share of the store. */
 final class FetchQueue {
-  private final Set<Cursor> waiting = new LinkedHashSet<>();
+  private final Set<FeedCursor> waiting = new LinkedHashSet<>();
   private int free;
 
   FetchQueue(int maxInFlight) {
     this.free = maxInFlight;
   }
 
-  void add(Cursor cursor) {
+  void add(FeedCursor cursor) {
     waiting.add(cursor);
     startNext();
   }
 
-  void remove(Cursor cursor) {
+  void remove(FeedCursor cursor) {
     waiting.remove(cursor);
   }
 

@@ -36,12 +36,12 @@ final class GroupWatch {
   final int slice;
   final FetchQueue fetches;
 
-  private final Readers readers;
-  private final Map<Integer, Set<Cursor>> byTopic = new LinkedHashMap<>();
+  private final NodeReaders readers;
+  private final Map<Integer, Set<FeedCursor>> byTopic = new LinkedHashMap<>();
   private final Set<FeedReader> awaitingWatermark = new LinkedHashSet<>();
 
   /** The oldest first, so that short queries do not take the subscriptions of projections. */
-  private final Set<Cursor> liveCursors = new LinkedHashSet<>();
+  private final Set<FeedCursor> liveCursors = new LinkedHashSet<>();
 
   /** How many answers in a row have concerned no reader. */
   private long unrelated;
@@ -70,7 +70,7 @@ final class GroupWatch {
 
   private boolean isRaising;
 
-  GroupWatch(Readers readers, int slice, int maxFetches) {
+  GroupWatch(NodeReaders readers, int slice, int maxFetches) {
     this.fetches = new FetchQueue(maxFetches);
     this.readers = readers;
     this.slice = slice;
@@ -85,7 +85,7 @@ final class GroupWatch {
     return lastOffset;
   }
 
-  void subscribe(Cursor cursor) {
+  void subscribe(FeedCursor cursor) {
     byTopic.computeIfAbsent(cursor.topic(), topic -> new LinkedHashSet<>()).add(cursor);
     if (!cursor.reader.query().isLive()) {
       return;
@@ -114,7 +114,7 @@ final class GroupWatch {
     List.copyOf(liveCursors).forEach(cursor -> cursor.reader.pauseAfterReportOf(this));
   }
 
-  void unsubscribe(Cursor cursor) {
+  void unsubscribe(FeedCursor cursor) {
     byTopic.computeIfPresent(
         cursor.topic(),
         (topic, cursors) -> cursors.remove(cursor) && cursors.isEmpty() ? null : cursors);
@@ -149,7 +149,7 @@ final class GroupWatch {
 
   private void onAnswer(
       Watch watch,
-      List<Cursor> subscribers,
+      List<FeedCursor> subscribers,
       @Nullable GroupProgress progress,
       @Nullable Throwable failure) {
     var hasSuccessor = watch == subscribing && isSuperseded;
@@ -163,7 +163,7 @@ final class GroupWatch {
     if (failure != null) {
       failed(failure);
       if (!liveCursors.isEmpty()) {
-        Readers.warnOfOutage(failure);
+        NodeReaders.warnOfOutage(failure);
       }
     } else {
       unrelated = learn(progress, subscribers, watch.after()) ? 0 : unrelated + 1;
@@ -210,9 +210,9 @@ final class GroupWatch {
    * @param after the offset after which the pages begin
    * @return whether the answer concerns a reader
    */
-  private boolean learn(GroupProgress progress, List<Cursor> subscribers, long after) {
+  private boolean learn(GroupProgress progress, List<FeedCursor> subscribers, long after) {
     var updates = progress.updates();
-    var changed = new LinkedHashSet<Cursor>();
+    var changed = new LinkedHashSet<FeedCursor>();
     // Without topics, any feed may have changed.
     for (var topic : progress.topics().orElseGet(() -> List.copyOf(byTopic.keySet()))) {
       changed.addAll(byTopic.getOrDefault(topic, Set.of()));

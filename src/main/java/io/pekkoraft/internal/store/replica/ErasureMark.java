@@ -55,9 +55,9 @@ final class ErasureMark {
 
   /** After a restart, that may be long ago. Without a stamp, it is now. */
   private Instant timeOf(Mutations batch) {
-    return batch.stamps().stream()
+    return batch.writeMarkers().stream()
         .findFirst()
-        .map(Mutations.Stamp::time)
+        .map(Mutations.WriteMarker::time)
         .map(time -> time.isTrusted() ? Instant.ofEpochMilli(time.millis()) : UNKNOWN)
         .orElseGet(() -> Instant.ofEpochMilli(clock.wallMicros() / 1000));
   }

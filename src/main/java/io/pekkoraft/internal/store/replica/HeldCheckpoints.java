@@ -60,7 +60,8 @@ final class HeldCheckpoints {
   }
 
   /** Makes the files of a checkpoint that has begun. After a failure, it has ended. */
-  Checkpoint make(long id, Checkpoint.Purpose purpose, GroupId groupId, Supplier<Generation> live) {
+  Checkpoint make(
+      long id, Checkpoint.Purpose purpose, GroupId groupId, Supplier<LiveDatabase> live) {
     var made = Optional.<Checkpoint>empty();
     try {
       made = Optional.of(StoreException.translating(() -> fill(id, purpose, groupId, live.get())));
@@ -71,7 +72,7 @@ final class HeldCheckpoints {
     return require(id);
   }
 
-  private Checkpoint fill(long id, Checkpoint.Purpose purpose, GroupId groupId, Generation live) {
+  private Checkpoint fill(long id, Checkpoint.Purpose purpose, GroupId groupId, LiveDatabase live) {
     var path = directory.checkpoint(id);
     live.persist(StorageEngine::flush);
     files.createDirectory(path);

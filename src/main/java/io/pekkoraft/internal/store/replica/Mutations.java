@@ -28,7 +28,7 @@ public record Mutations(Bytes bytes) {
   public static final Mutations NONE = new Mutations(Bytes.EMPTY);
 
   private static final int DELETE = -1;
-  private static final int STAMP = -2;
+  private static final int WRITE_MARKER = -2;
 
   /**
    * Ends a write, and names its offsets, so that a restore can stop between two writes of a batch.
@@ -36,14 +36,14 @@ public record Mutations(Bytes bytes) {
    *
    * @param time the reading that gave the events of the write their timestamp
    */
-  public record Stamp(long first, long last, ClockReading time) {
+  public record WriteMarker(long first, long last, ClockReading time) {
     public static final int BYTES = OVERHEAD + 3 * Long.BYTES;
 
-    private static Stamp read(ByteBuffer buffer) {
+    private static WriteMarker read(ByteBuffer buffer) {
       var first = buffer.getLong();
       var last = buffer.getLong();
       var time = buffer.getLong();
-      return new Stamp(first, last, new ClockReading(time >> 1, (time & 1) == 1));
+      return new WriteMarker(first, last, new ClockReading(time >> 1, (time & 1) == 1));
     }
 
     private void writeTo(ByteBuffer buffer) {
@@ -96,8 +96,8 @@ public record Mutations(Bytes bytes) {
       buffer.get(key);
       if (valueLength == DELETE) {
         delete.accept(key);
-      } else if (valueLength == STAMP) {
-        buffer.position(buffer.position() + bodyBytes(STAMP));
+      } else if (valueLength == WRITE_MARKER) {
+        buffer.position(buffer.position() + bodyBytes(WRITE_MARKER));
       } else {
         var value = new byte[valueLength];
         buffer.get(value);
@@ -115,7 +115,7 @@ public record Mutations(Bytes bytes) {
       var keyLength = buffer.remaining() < OVERHEAD ? -1 : buffer.getInt();
       var valueLength = keyLength < 0 ? 0 : buffer.getInt();
       var length = (long) keyLength + bodyBytes(valueLength);
-      if (keyLength < 0 || valueLength < STAMP || length > buffer.remaining()) {
+      if (keyLength < 0 || valueLength < WRITE_MARKER || length > buffer.remaining()) {
         throw new IllegalArgumentException(
             "The mutation before byte " + buffer.position() + " has an invalid length.");
       }
@@ -125,35 +125,35 @@ public record Mutations(Bytes bytes) {
   }
 
   private static int bodyBytes(int valueLength) {
-    return valueLength == STAMP ? Stamp.BYTES - OVERHEAD : Math.max(0, valueLength);
+    return valueLength == WRITE_MARKER ? WriteMarker.BYTES - OVERHEAD : Math.max(0, valueLength);
   }
 
   /** The stamps of the writes that end here, in ascending order. */
-  public List<Stamp> stamps() {
-    return List.copyOf(stampsByEnd().values());
+  public List<WriteMarker> writeMarkers() {
+    return List.copyOf(writeMarkersByEnd().values());
   }
 
   /** The beginning, up to the end of the last write that has no offset above {@code offset}. */
   public Mutations through(long offset) {
-    var stamps = stampsByEnd();
-    stamps.values().removeIf(stamp -> stamp.last() > offset);
-    return stamps.isEmpty()
+    var writeMarkers = writeMarkersByEnd();
+    writeMarkers.values().removeIf(writeMarker -> writeMarker.last() > offset);
+    return writeMarkers.isEmpty()
         ? NONE
-        : new Mutations(new Bytes(bytes.array(), bytes.offset(), stamps.lastKey()));
+        : new Mutations(new Bytes(bytes.array(), bytes.offset(), writeMarkers.lastKey()));
   }
 
-  private SortedMap<Integer, Stamp> stampsByEnd() {
-    var stamps = new TreeMap<Integer, Stamp>();
+  private SortedMap<Integer, WriteMarker> writeMarkersByEnd() {
+    var writeMarkers = new TreeMap<Integer, WriteMarker>();
     for (var buffer = bytes.buffer(); buffer.hasRemaining(); ) {
       var keyLength = buffer.getInt();
       var valueLength = buffer.getInt();
       var end = buffer.position() + keyLength + bodyBytes(valueLength);
-      if (valueLength == STAMP) {
-        stamps.put(end, Stamp.read(buffer));
+      if (valueLength == WRITE_MARKER) {
+        writeMarkers.put(end, WriteMarker.read(buffer));
       }
       buffer.position(end);
     }
-    return stamps;
+    return writeMarkers;
   }
 
   @Override
@@ -183,8 +183,8 @@ public record Mutations(Bytes bytes) {
       return this;
     }
 
-    public Builder stamp(Stamp stamp) {
-      stamp.writeTo(reserve(Stamp.BYTES).putInt(0).putInt(STAMP));
+    public Builder writeMarker(WriteMarker writeMarker) {
+      writeMarker.writeTo(reserve(WriteMarker.BYTES).putInt(0).putInt(WRITE_MARKER));
       return this;
     }
 

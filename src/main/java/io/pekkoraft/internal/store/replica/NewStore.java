@@ -28,7 +28,7 @@ public final class NewStore implements AutoCloseable {
   private final Path directory;
 
   /** Guarded by the monitor, except for its engine. */
-  private final Database database;
+  private final ReplicaDatabase database;
 
   /**
    * @param directory has the files of a {@link Checkpoint}, those of an earlier run, or none
@@ -36,7 +36,7 @@ public final class NewStore implements AutoCloseable {
   public NewStore(StoreFiles files, Path directory) {
     this.files = files;
     this.directory = directory;
-    this.database = new Database(files, directory, SystemClock.JDK);
+    this.database = new ReplicaDatabase(files, directory, SystemClock.JDK);
     try {
       database.release(Long.MAX_VALUE);
       if (database.record().equals(StoredReplica.NONE)) {
@@ -67,7 +67,7 @@ public final class NewStore implements AutoCloseable {
   /** Like {@link #write(Mutations)}, and records in the same write how far the data has got. */
   public synchronized void write(Mutations mutations, BatchPosition after) {
     var fence = new Fence(0, after.batch(), after.digest(), List.of());
-    var batch = new Database.Batch(GroupId.of(after.group()), fence, mutations);
+    var batch = new ReplicaDatabase.Batch(GroupId.of(after.group()), fence, mutations);
     database.append(List.of(batch), /* isRetained= */ false);
   }
 

@@ -46,7 +46,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   private final DroppedReplicas dropped;
   private final SpaceReclaimer reclaimer;
   private final boolean isTemporary;
-  private volatile Copier copier = Copier.NONE;
+  private volatile ReplicaCopier copier = ReplicaCopier.NONE;
 
   /** By name. A replica stays when its data is erased, because readers may refer to it. */
   private final Map<String, Replica> replicas = new ConcurrentSkipListMap<>();
@@ -280,7 +280,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /** Call it before the peers start. */
-  public void copyWith(Copier newCopier) {
+  public void copyWith(ReplicaCopier newCopier) {
     copier = newCopier;
   }
 
@@ -290,13 +290,13 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /** See {@link Replica#batchesAfter}. The position says which replica is meant. */
-  public Backlog.Page backlog(BatchPosition after, int maxBytes) {
+  public RetainedBatches.Page backlog(BatchPosition after, int maxBytes) {
     return replicas.values().stream()
         .filter(replica -> replica.isOfGroup(after))
         .map(replica -> replica.batchesAfter(after, maxBytes))
         .filter(page -> !page.batches().isEmpty())
         .findFirst()
-        .orElseGet(() -> new Backlog.Page(List.of(), after.digest()));
+        .orElseGet(() -> new RetainedBatches.Page(List.of(), after.digest()));
   }
 
   /** Releases the batches up to these positions, which the archive has. Blocks. */

@@ -86,9 +86,9 @@ public final class PinnedHandle implements AutoCloseable {
     this.handle = handle;
   }
 
-  /** See {@link Replica#generation}. */
-  public long generation() {
-    return handle.generation();
+  /** See {@link Replica#databaseNumber}. */
+  public long databaseNumber() {
+    return handle.databaseNumber();
   }
 
   boolean isClosed() {

@@ -76,12 +76,12 @@ public final class Quarantine {
   }
 
   /** Moves the live generation of a replica aside. */
-  void add(ReplicaDirectory directory, long generation, StorageEngine.Damaged damage) {
+  void add(ReplicaDirectory directory, long databaseNumber, StorageEngine.Damaged damage) {
     LOG.error(
         "{} This node gets a new copy from another replica, and keeps the files in [{}]. Check its"
             + " disk and memory.",
         damage.getMessage(),
-        directory.quarantine(generation));
+        directory.quarantine(databaseNumber));
   }
 
   /** Call it before the database is marked as damaged. */

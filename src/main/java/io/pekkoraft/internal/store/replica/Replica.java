@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 
 /**
  * The data of one replica on this node. It alone changes the replica's {@link ReplicaDirectory} and
- * {@link Database}, and it outlives the restarts of its peer.
+ * {@link ReplicaDatabase}, and it outlives the restarts of its peer.
  *
  * <p><b>Writes.</b> A peer must not wait for the disk, so applying a batch only puts it into a
  * queue. A background thread later stores the whole queue in one atomic write. Any other thread
@@ -59,14 +59,14 @@ public final class Replica implements ReplicaStore {
   private final Object lock = new Object();
 
   private final ReplicaDirectory directory;
-  private final Retention retention;
+  private final BatchRetention retention;
 
   /**
    * The open read handles that are told of each stored batch, for a comparison between replicas.
    */
   private final List<PinnedHandle> recordingHandles = new ArrayList<>();
 
-  private volatile Optional<Generation> live = Optional.empty();
+  private volatile Optional<LiveDatabase> live = Optional.empty();
   private volatile long retainedBytes;
   private Optional<UnfinishedCopy> copy = Optional.empty();
 
@@ -89,7 +89,7 @@ public final class Replica implements ReplicaStore {
       NodeStore.Environment environment,
       StoreLimits limits,
       Quarantine quarantine,
-      Supplier<Copier> copier,
+      Supplier<ReplicaCopier> copier,
       BiConsumer<Optional<PendingErasure>, Boolean> onDropped) {}
 
   Replica(String group, PeerId peer, Shared node) {
@@ -102,7 +102,7 @@ public final class Replica implements ReplicaStore {
     this.directory =
         new ReplicaDirectory(files, node.directory(), group, peer, node.environment().clock());
     this.checkpoints = new HeldCheckpoints(group, peer, files, directory);
-    this.retention = new Retention(name(), node.limits(), checkpoints);
+    this.retention = new BatchRetention(name(), node.limits(), checkpoints);
   }
 
   public String group() {
@@ -150,12 +150,12 @@ public final class Replica implements ReplicaStore {
   }
 
   /** The live generation if it is open and has not failed. Does not block. */
-  private Optional<Generation> working() {
+  private Optional<LiveDatabase> working() {
     return live.filter(it -> !it.latch.hasFailed());
   }
 
   /** The live generation, if there is one. Opens it at the first use, and after a failure. */
-  private Optional<Generation> existing() {
+  private Optional<LiveDatabase> existing() {
     checkLocked();
     var current = currentLatch();
     if (isClosed) {
@@ -185,7 +185,7 @@ public final class Replica implements ReplicaStore {
       number.ifPresent(it -> open(it, current));
     } catch (StorageEngine.Damaged damage) {
       node.quarantine().requireEnabled(damage);
-      var isOutvoted = node.quarantine().isOutvoted(directory.generation(number.get()));
+      var isOutvoted = node.quarantine().isOutvoted(directory.databasePath(number.get()));
       node.onDropped().accept(erasureAtFailure, !isOutvoted);
       if (copiedBytes() == 0) {
         // The damage may come from the source of the last copy, so the next must not resume there.
@@ -201,14 +201,14 @@ public final class Replica implements ReplicaStore {
 
   private void open(long number, FailureLatch current) {
     checkLocked();
-    var path = directory.generation(number);
-    var database = new Database(files, path, node.environment().clock());
+    var path = directory.databasePath(number);
+    var database = new ReplicaDatabase(files, path, node.environment().clock());
     retainedBytes = database.backlog().bytes();
-    live = Optional.of(new Generation(number, path, database, current, lock));
+    live = Optional.of(new LiveDatabase(number, path, database, current, lock));
   }
 
   /** Like {@link #existing}, but creates an empty database if there is none. */
-  private Generation existingOrNew() {
+  private LiveDatabase existingOrNew() {
     if (existing().isEmpty()) {
       var current = openedUnder.orElseThrow();
       current.guard(() -> open(directory.newNumber(), current));
@@ -217,7 +217,7 @@ public final class Replica implements ReplicaStore {
   }
 
   /** The generation after all batches that the peer has applied. */
-  private Optional<Generation> upToDate() {
+  private Optional<LiveDatabase> upToDate() {
     storeQueued();
     return existing();
   }
@@ -293,33 +293,33 @@ public final class Replica implements ReplicaStore {
     if (queued.isEmpty()) {
       return;
     }
-    var generation = existingOrNew();
-    var stored = generation.database.record();
-    var batches = new ArrayList<Database.Batch>();
+    var liveDatabase = existingOrNew();
+    var stored = liveDatabase.database.record();
+    var batches = new ArrayList<ReplicaDatabase.Batch>();
     recordingHandles.removeIf(PinnedHandle::isClosed);
     for (var batch : queued) {
       if (batch.source().isNext(batch.fence(), stored)) {
         stored = stored.at(batch.source().group(), batch.fence());
-        batches.add(new Database.Batch(stored.group(), batch.fence(), batch.mutations()));
+        batches.add(new ReplicaDatabase.Batch(stored.group(), batch.fence(), batch.mutations()));
         recordingHandles.forEach(handle -> handle.record(batch));
       }
     }
-    append(generation, batches);
+    append(liveDatabase, batches);
     queued.stream()
         .flatMap(batch -> batch.source().divergence().stream())
         .findFirst()
-        .ifPresent(problem -> markDamaged(generation, problem));
+        .ifPresent(problem -> markDamaged(liveDatabase, problem));
   }
 
-  private void append(Generation generation, List<Database.Batch> batches) {
-    var database = generation.database;
-    generation.change(
+  private void append(LiveDatabase liveDatabase, List<ReplicaDatabase.Batch> batches) {
+    var database = liveDatabase.database;
+    liveDatabase.change(
         it -> {
           checkContinues(it.record(), batches);
           it.append(batches, retention.hasReaders());
         });
     if (retention.giveUpIfTooLarge(database.backlog(), database.record().lastBatch())) {
-      releaseUnneeded(generation);
+      releaseUnneeded(liveDatabase);
     }
     retainedBytes = database.backlog().bytes();
     // This must follow the write: a reader that is woken expects to find its batch.
@@ -327,7 +327,7 @@ public final class Replica implements ReplicaStore {
   }
 
   /** A batch is derived from the data after the one before it, and fits no other. */
-  private static void checkContinues(StoredReplica stored, List<Database.Batch> batches) {
+  private static void checkContinues(StoredReplica stored, List<ReplicaDatabase.Batch> batches) {
     if (!batches.isEmpty()) {
       var expected = stored.lastBatch() + batches.size();
       var last = batches.get(batches.size() - 1).fence().lastBatch();
@@ -353,7 +353,7 @@ public final class Replica implements ReplicaStore {
   }
 
   /** A run that has failed must not create the directory of a removed replica again. */
-  private Generation openFor(ReplicaBinding source) {
+  private LiveDatabase openFor(ReplicaBinding source) {
     source.requireWorking();
     return existingOrNew();
   }
@@ -418,14 +418,14 @@ public final class Replica implements ReplicaStore {
   // Retained batches.
 
   /** The retained batches that follow a position, until they reach {@code maxBytes}. */
-  public Backlog.Page batchesAfter(BatchPosition after, int maxBytes) {
+  public RetainedBatches.Page batchesAfter(BatchPosition after, int maxBytes) {
     return locked(() -> upToDate().filter(it -> isOfGroup(it, after)))
-        .flatMap(it -> it.inspect(engine -> Backlog.read(engine, after, maxBytes)))
-        .orElseGet(() -> new Backlog.Page(List.of(), after.digest()));
+        .flatMap(it -> it.inspect(engine -> RetainedBatches.read(engine, after, maxBytes)))
+        .orElseGet(() -> new RetainedBatches.Page(List.of(), after.digest()));
   }
 
-  private static boolean isOfGroup(Generation generation, BatchPosition position) {
-    return generation.database.record().group().value() == position.group();
+  private static boolean isOfGroup(LiveDatabase liveDatabase, BatchPosition position) {
+    return liveDatabase.database.record().group().value() == position.group();
   }
 
   /** Whether its peer runs in the group of a position. Does not block. */
@@ -442,17 +442,17 @@ public final class Replica implements ReplicaStore {
   void releaseArchived(List<BatchPosition> archived) {
     runLocked(
         () -> {
-          for (var generation : working().stream().toList()) {
-            var own = archived.stream().filter(it -> isOfGroup(generation, it)).findFirst();
+          for (var liveDatabase : working().stream().toList()) {
+            var own = archived.stream().filter(it -> isOfGroup(liveDatabase, it)).findFirst();
             retention.archived(own.map(BatchPosition::batch).orElse(0L));
-            releaseUnneeded(generation);
+            releaseUnneeded(liveDatabase);
           }
         });
   }
 
-  private void releaseUnneeded(Generation generation) {
-    generation.change(it -> it.release(retention.unneededThrough()));
-    retainedBytes = generation.database.backlog().bytes();
+  private void releaseUnneeded(LiveDatabase liveDatabase) {
+    liveDatabase.change(it -> it.release(retention.unneededThrough()));
+    retainedBytes = liveDatabase.database.backlog().bytes();
   }
 
   // Checkpoints for others.
@@ -604,7 +604,7 @@ public final class Replica implements ReplicaStore {
    * @return false if the replica is not at {@code after}, which changes nothing
    * @throws IllegalArgumentException if the batches do not lead to the digest of their page
    */
-  public boolean catchUp(BatchPosition after, Backlog.Page page) {
+  public boolean catchUp(BatchPosition after, RetainedBatches.Page page) {
     if (after.after(page.batches()).digest() != page.digest()) {
       throw new IllegalArgumentException(
           "The batches after batch " + after.batch() + " have a wrong digest.");
@@ -616,10 +616,10 @@ public final class Replica implements ReplicaStore {
           if (!BatchPosition.of(group.value(), fence).equals(after)) {
             return false;
           }
-          var batches = new ArrayList<Database.Batch>();
+          var batches = new ArrayList<ReplicaDatabase.Batch>();
           for (var mutations : page.batches()) {
             fence = fence.after(mutations);
-            batches.add(new Database.Batch(group, fence, mutations));
+            batches.add(new ReplicaDatabase.Batch(group, fence, mutations));
           }
           append(existingOrNew(), batches);
           return true;
@@ -629,7 +629,7 @@ public final class Replica implements ReplicaStore {
   // Damage.
 
   /** Identifies the live database. A copy has a new number; 0 if there is no database. */
-  public long generation() {
+  public long databaseNumber() {
     return locked(this::existing).map(it -> it.number).orElse(0L);
   }
 
@@ -639,24 +639,24 @@ public final class Replica implements ReplicaStore {
   }
 
   /** Records that all data of a generation was compared, and is sound, if that is still live. */
-  public void confirm(long generation, Instant time) {
+  public void confirm(long databaseNumber, Instant time) {
     runLocked(
         () ->
             working()
-                .filter(it -> it.number == generation)
+                .filter(it -> it.number == databaseNumber)
                 .ifPresent(it -> it.change(db -> db.replace(db.record().scrubbedAt(time)))));
   }
 
   @Override
   public void markDamaged(String problem) {
     // If this fails, the database has already failed, and its peer reports that.
-    for (var generation : working().stream().toList()) {
-      CompletableFuture.runAsync(() -> markDamaged(generation, problem), readers(Workload.WRITE));
+    for (var liveDatabase : working().stream().toList()) {
+      CompletableFuture.runAsync(() -> markDamaged(liveDatabase, problem), readers(Workload.WRITE));
     }
   }
 
-  private void markDamaged(Generation generation, String problem) {
-    markDamaged(generation.number, "the data of " + name() + " " + problem, false);
+  private void markDamaged(LiveDatabase liveDatabase, String problem) {
+    markDamaged(liveDatabase.number, "the data of " + name() + " " + problem, false);
   }
 
   /**
@@ -664,13 +664,14 @@ public final class Replica implements ReplicaStore {
    *
    * @param isOutvoted whether its files must stay in the {@link Quarantine} until they are released
    */
-  public void markDamaged(long generation, String reason, boolean isOutvoted) {
+  public void markDamaged(long databaseNumber, String reason, boolean isOutvoted) {
     runLocked(
         () -> {
-          for (var damaged : existing().filter(it -> it.number == generation).stream().toList()) {
+          for (var damaged :
+              existing().filter(it -> it.number == databaseNumber).stream().toList()) {
             if (isOutvoted) {
               node.onDropped().accept(erasureOf(damaged), false);
-              node.quarantine().markOutvoted(directory.generation(generation));
+              node.quarantine().markOutvoted(directory.databasePath(databaseNumber));
             }
             damaged.change(it -> damaged.latch.fail(it.engine().markDamaged(reason)));
           }
@@ -680,13 +681,13 @@ public final class Replica implements ReplicaStore {
   /** For the status: the damage of a database that has not been moved aside. */
   public Optional<String> problem() {
     return locked(
-        () -> directory.live().map(directory::generation).flatMap(node.quarantine()::problemOf));
+        () -> directory.live().map(directory::databasePath).flatMap(node.quarantine()::problemOf));
   }
 
   // Erasure and disk space.
 
-  private static Optional<PendingErasure> erasureOf(Generation generation) {
-    return generation.database.record().erasureMark().map(PendingErasure::at);
+  private static Optional<PendingErasure> erasureOf(LiveDatabase liveDatabase) {
+    return liveDatabase.database.record().erasureMark().map(PendingErasure::at);
   }
 
   /**
@@ -708,19 +709,19 @@ public final class Replica implements ReplicaStore {
     return locked(() -> upToDate().filter(it -> erasureOf(it).isPresent()).map(this::beginErasure));
   }
 
-  private ReplicaErasure beginErasure(Generation generation) {
-    generation.change(Database::beginErasure);
-    return new ReplicaErasure(this, generation, generation.database.record().lastBatch());
+  private ReplicaErasure beginErasure(LiveDatabase liveDatabase) {
+    liveDatabase.change(ReplicaDatabase::beginErasure);
+    return new ReplicaErasure(this, liveDatabase, liveDatabase.database.record().lastBatch());
   }
 
-  void endErasure(Generation generation) {
+  void endErasure(LiveDatabase liveDatabase) {
     runLocked(
         () -> {
-          if (!generation.isRetired()) {
-            generation.change(Database::endErasure);
+          if (!liveDatabase.isRetired()) {
+            liveDatabase.change(ReplicaDatabase::endErasure);
           }
         });
-    generation.persist(StorageEngine::flush);
+    liveDatabase.persist(StorageEngine::flush);
   }
 
   /** Deletes the checkpoints and batches that are no longer needed, and frees their space. */
@@ -780,7 +781,7 @@ public final class Replica implements ReplicaStore {
           try {
             node.onDropped().accept(removed.flatMap(Replica::erasureOf), true);
             live = Optional.empty();
-            removed.ifPresent(Generation::retire);
+            removed.ifPresent(LiveDatabase::retire);
             removed.ifPresent(it -> directory.remove(it.number));
             directory.deleteIfEmpty();
           } finally {

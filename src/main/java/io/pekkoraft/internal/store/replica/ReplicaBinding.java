@@ -3,7 +3,7 @@ package io.pekkoraft.internal.store.replica;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
-import io.pekkoraft.internal.core.raft.rules.diagnosis.Diagnosis;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerDiagnosis;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private final Replica replica;
   private final LongSupplier spareBytes;
-  private final Supplier<Copier> copier;
+  private final Supplier<ReplicaCopier> copier;
 
   /** Fails when the replica may have lost writes. */
   private final FailureLatch database;
@@ -40,7 +40,10 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private volatile boolean matchesLog;
 
   ReplicaBinding(
-      Replica replica, FailureLatch database, LongSupplier spareBytes, Supplier<Copier> copier) {
+      Replica replica,
+      FailureLatch database,
+      LongSupplier spareBytes,
+      Supplier<ReplicaCopier> copier) {
     this.copier = copier;
     this.replica = replica;
     this.database = database;
@@ -293,7 +296,7 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   Optional<String> writeRefusal() {
     return Optional.of(fullVoters)
         .filter(full -> !full.isEmpty())
-        .map(full -> Diagnosis.writesRefused(PeerId.sorted(full)))
+        .map(full -> PeerDiagnosis.writesRefused(PeerId.sorted(full)))
         .map(problem -> "Replica " + replica.name() + " " + problem.description());
   }
 }

@@ -9,7 +9,7 @@ public sealed interface ReplicaCommand {
    * Begins a new epoch, whose only writer is the sender. Send it only to the peer on the writer's
    * own node: if it were routed to the leader, a deposed writer would depose the next writer.
    */
-  record Claim() implements ReplicaCommand, Command<Fence> {}
+  record BeginEpoch() implements ReplicaCommand, Command<Fence> {}
 
   /**
    * Changes the data atomically, if {@code epoch} is current and {@code number} follows the last

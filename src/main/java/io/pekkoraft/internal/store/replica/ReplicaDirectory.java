@@ -62,7 +62,7 @@ final class ReplicaDirectory {
     return path;
   }
 
-  Path generation(long number) {
+  Path databasePath(long number) {
     return path.resolve(Long.toString(number));
   }
 
@@ -116,7 +116,7 @@ final class ReplicaDirectory {
     var live = live();
     for (var number : numbers("")) {
       if (number < live.orElseThrow()) {
-        files.delete(generation(number));
+        files.delete(databasePath(number));
       }
     }
     files.delete(unused());
@@ -127,7 +127,7 @@ final class ReplicaDirectory {
   long promote(Path database) {
     var number = newNumber();
     files.createDirectory(path);
-    files.rename(database, generation(number));
+    files.rename(database, databasePath(number));
     files.sync(path);
     return number;
   }
@@ -135,7 +135,7 @@ final class ReplicaDirectory {
   /** Durably moves the live generation, which is closed, out of use, and returns its new path. */
   Path quarantine(long number) {
     var target = path.resolve(DAMAGED + number);
-    files.rename(generation(number), target);
+    files.rename(databasePath(number), target);
     files.sync(path);
     return target;
   }
@@ -143,7 +143,7 @@ final class ReplicaDirectory {
   /** Durably deletes the live generation, which is closed. A crash leaves all of it or nothing. */
   void remove(long number) {
     files.delete(unused());
-    files.rename(generation(number), unused());
+    files.rename(databasePath(number), unused());
     cleanUp();
   }
 

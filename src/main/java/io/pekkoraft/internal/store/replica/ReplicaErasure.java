@@ -13,26 +13,26 @@ import java.util.function.BooleanSupplier;
  */
 public final class ReplicaErasure {
   private final Replica replica;
-  private final Generation generation;
+  private final LiveDatabase liveDatabase;
   private final long lastBatch;
 
-  ReplicaErasure(Replica replica, Generation generation, long lastBatch) {
+  ReplicaErasure(Replica replica, LiveDatabase liveDatabase, long lastBatch) {
     this.replica = replica;
-    this.generation = generation;
+    this.liveDatabase = liveDatabase;
     this.lastBatch = lastBatch;
   }
 
   /**
-   * Whether the {@link Backlog} still has a write from before this erasure, which may hold the
-   * deleted data too. Dropping it would leave a gap in the archive, so the erasure waits.
+   * Whether the {@link RetainedBatches} still has a write from before this erasure, which may hold
+   * the deleted data too. Dropping it would leave a gap in the archive, so the erasure waits.
    */
   public boolean hasRetainedWrites() {
-    return generation.inspect(this::hasRetainedWrites).orElse(false);
+    return liveDatabase.inspect(this::hasRetainedWrites).orElse(false);
   }
 
   private boolean hasRetainedWrites(StorageEngine engine) {
     try (var handle = engine.handle()) {
-      return Backlog.hasWriteThrough(handle, lastBatch);
+      return RetainedBatches.hasWriteThrough(handle, lastBatch);
     }
   }
 
@@ -40,7 +40,7 @@ public final class ReplicaErasure {
    * A test of whether the read handles that are open now have ended. A rewrite keeps what they see.
    */
   public BooleanSupplier whenHandlesEnd() {
-    return generation.inspect(StorageEngine::whenHandlesEnd).orElse(() -> true);
+    return liveDatabase.inspect(StorageEngine::whenHandlesEnd).orElse(() -> true);
   }
 
   /**
@@ -48,12 +48,12 @@ public final class ReplicaErasure {
    * that exist at that time still have them. Blocks for long.
    */
   public BooleanSupplier rewrite() {
-    var areGone = generation.inspect(StorageEngine::rewrite).orElse(() -> true);
-    return () -> generation.inspect(engine -> areGone.getAsBoolean()).orElse(true);
+    var areGone = liveDatabase.inspect(StorageEngine::rewrite).orElse(() -> true);
+    return () -> liveDatabase.inspect(engine -> areGone.getAsBoolean()).orElse(true);
   }
 
   /** Durably records that the data has left all files of the node. */
   public void end() {
-    replica.endErasure(generation);
+    replica.endErasure(liveDatabase);
   }
 }

@@ -17,9 +17,9 @@ import java.util.function.Supplier;
  */
 public final class ReplicaFiles {
   private final StoreFiles files;
-  private final Supplier<Optional<Generation>> live;
+  private final Supplier<Optional<LiveDatabase>> live;
 
-  ReplicaFiles(StoreFiles files, Supplier<Optional<Generation>> live) {
+  ReplicaFiles(StoreFiles files, Supplier<Optional<LiveDatabase>> live) {
     this.files = files;
     this.live = live;
   }

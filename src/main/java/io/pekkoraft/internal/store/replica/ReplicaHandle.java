@@ -12,15 +12,16 @@ import java.util.function.UnaryOperator;
 /** The data and the record of a replica at one moment. */
 final class ReplicaHandle implements ReadHandle, AutoCloseable {
   private final StorageEngine.Handle handle;
-  private final long generation;
+  private final long databaseNumber;
   private final UnaryOperator<StoreException> onFailure;
   private final StoredReplica stored;
 
   /**
    * @param onFailure returns the exception for the reader
    */
-  ReplicaHandle(StorageEngine engine, long generation, UnaryOperator<StoreException> onFailure) {
-    this.generation = generation;
+  ReplicaHandle(
+      StorageEngine engine, long databaseNumber, UnaryOperator<StoreException> onFailure) {
+    this.databaseNumber = databaseNumber;
     this.onFailure = onFailure;
     this.handle = reporting(engine::handle);
     try {
@@ -32,8 +33,8 @@ final class ReplicaHandle implements ReadHandle, AutoCloseable {
     }
   }
 
-  long generation() {
-    return generation;
+  long databaseNumber() {
+    return databaseNumber;
   }
 
   StoredReplica stored() {

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.serialization.ManifestSerializer;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.Batch;
-import io.pekkoraft.internal.store.replica.ReplicaCommand.Claim;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.BeginEpoch;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.ReadFence;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,7 +28,7 @@ public final class ReplicaSerializer extends ManifestSerializer {
     super(
         system,
         Map.of(
-            Claim.class,
+            BeginEpoch.class,
             CLAIM,
             Batch.class,
             BATCH,
@@ -57,7 +57,7 @@ public final class ReplicaSerializer extends ManifestSerializer {
   public static Object decode(byte[] bytes, String manifest) throws IOException {
     var buffer = ByteBuffer.wrap(bytes);
     return switch (manifest) {
-      case CLAIM -> new Claim();
+      case CLAIM -> new BeginEpoch();
       case READ_FENCE -> new ReadFence();
       case FENCE -> Fence.decode(buffer);
       case BATCH ->

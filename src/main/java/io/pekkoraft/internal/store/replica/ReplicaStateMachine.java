@@ -10,7 +10,7 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.Batch;
-import io.pekkoraft.internal.store.replica.ReplicaCommand.Claim;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.BeginEpoch;
 import io.pekkoraft.internal.store.replica.ReplicaCommand.ReadFence;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -70,7 +70,7 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
   public CommandHandler<Fence> commandHandler() {
     return newCommandHandlerBuilder()
         .onCommand(Batch.class, this::onBatch)
-        .onCommand(Claim.class, (fence, claim) -> become(fence.claimed()))
+        .onCommand(BeginEpoch.class, (fence, claim) -> become(fence.claimed()))
         .build();
   }
 

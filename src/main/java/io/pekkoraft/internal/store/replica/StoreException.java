@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.replica;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import java.util.function.Supplier;
@@ -43,6 +43,6 @@ public final class StoreException extends DiskState.Unavailable {
   }
 
   public boolean isDamage() {
-    return Causes.of(this).stream().anyMatch(StorageEngine.Damaged.class::isInstance);
+    return ExceptionCauses.of(this).stream().anyMatch(StorageEngine.Damaged.class::isInstance);
   }
 }

@@ -65,7 +65,7 @@ public record StoredReplica(
       var directory =
           new ReplicaDirectory(files, store, id.getKey(), id.getValue(), SystemClock.JDK);
       // A kill can leave a new database without its first files.
-      var live = directory.live().map(directory::generation).filter(it -> hasData(files, it));
+      var live = directory.live().map(directory::databasePath).filter(it -> hasData(files, it));
       if (live.isPresent()) {
         try (var engine = files.openReadOnly(live.get())) {
           engine.verify();

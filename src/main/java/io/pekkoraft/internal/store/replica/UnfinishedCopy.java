@@ -99,7 +99,7 @@ public final class UnfinishedCopy {
       files.link(directory.resolve(finalName(file)), target.resolve(file.name()));
     }
     files.sync(target);
-    try (var database = new Database(files, target, clock)) {
+    try (var database = new ReplicaDatabase(files, target, clock)) {
       if (!database.record().position().equals(checkpoint.position())) {
         throw new StorageEngine.Damaged("The files of a copy don't match their manifest.");
       }

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.schema;
 
-import static io.pekkoraft.internal.store.schema.Topic.ANY_TAG;
+import static io.pekkoraft.internal.store.schema.FeedTopic.ANY_TAG;
 
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.store.DeletionMark;
@@ -25,15 +25,15 @@ import java.util.function.Predicate;
 
 /**
  * Remembers up to which offset a feed has lost events, because a projection that is behind that
- * offset has a <em>gap</em>. A mark has only a slice and the hash of a {@link Topic}, since a tag
- * may name a person.
+ * offset has a <em>gap</em>. A mark has only a slice and the hash of a {@link FeedTopic}, since a
+ * tag may name a person.
  *
  * <p>Each mark has two keys. Readers use the one that is ordered by offset, so that one seek checks
  * a page. The other one lets the next sweep of the slice replace it. Two ids of a slice may be
  * swept at the same time; then a key of the first kind is left over, and is still true.
  *
- * <p>The events of a {@link Removal} leave {@link RemovalMarks} instead. The reads of this class
- * cover both kinds.
+ * <p>The events of a {@link EntityRemoval} leave {@link RemovalMarks} instead. The reads of this
+ * class cover both kinds.
  */
 final class DeletionMarks {
   /** About what a mark adds to a batch. */
@@ -55,14 +55,15 @@ final class DeletionMarks {
 
   List<Integer> topicsOf(EventRecord event) {
     var topics = new ArrayList<Integer>();
-    topics.add(new Topic(Kind.EVENTS_BY_TYPE, Index.typeOf(id)).hash());
+    topics.add(new FeedTopic(Kind.EVENTS_BY_TYPE, FeedIndex.typeOf(id)).hash());
     topics.add(allEventsOf(id));
     if (event.tags().size() > MAX_TAGS) {
       topics.add(ANY_TAG);
     } else {
       event
           .tags()
-          .forEach(tag -> topics.add(new Topic(Kind.EVENTS_BY_TAG, Index.name(id, tag)).hash()));
+          .forEach(
+              tag -> topics.add(new FeedTopic(Kind.EVENTS_BY_TAG, FeedIndex.name(id, tag)).hash()));
     }
     return topics;
   }
@@ -207,14 +208,14 @@ final class DeletionMarks {
 
   static List<Integer> topicsOf(Feed feed) {
     return switch (feed.kind()) {
-      case EVENTS_BY_TAG -> List.of(Topic.of(feed).hash(), ANY_TAG);
-      case EVENTS_BY_TYPE -> List.of(Topic.of(feed).hash());
+      case EVENTS_BY_TAG -> List.of(FeedTopic.of(feed).hash(), ANY_TAG);
+      case EVENTS_BY_TYPE -> List.of(FeedTopic.of(feed).hash());
       case ALL_EVENTS, IDS, EVENTS_BY_ID -> List.of(allEventsOf(feed.name()));
       case STATES_BY_TYPE, STATES_BY_TAG -> List.of(); // These never have a history.
     };
   }
 
   private static int allEventsOf(String qualifiedName) {
-    return new Topic(Kind.ALL_EVENTS, Index.name(qualifiedName, "")).hash();
+    return new FeedTopic(Kind.ALL_EVENTS, FeedIndex.name(qualifiedName, "")).hash();
   }
 }

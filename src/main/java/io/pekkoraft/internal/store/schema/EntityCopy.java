@@ -78,16 +78,16 @@ public final class EntityCopy {
 
   /** The offset at which a payload of the entity was last replaced, or 0. */
   public long replacedAt() {
-    return Replacement.lastOffset(keys, data);
+    return ReplacementRules.lastOffset(keys, data);
   }
 
   public boolean exists() {
-    return Head.read(data, id).exists();
+    return EntityHead.read(data, id).exists();
   }
 
   public EventPage events(long fromSequenceNr, long max) {
-    return Events.replay(
-        new Replay(id, fromSequenceNr, Long.MAX_VALUE, max), Head.require(data, id), data);
+    return EventRules.replay(
+        new Replay(id, fromSequenceNr, Long.MAX_VALUE, max), EntityHead.require(data, id), data);
   }
 
   /**
@@ -96,14 +96,14 @@ public final class EntityCopy {
    * @throws SequenceConflict if the snapshot belongs to events in another journal
    */
   public Undelete undelete(long tombstone) {
-    var head = Head.read(data, id);
+    var head = EntityHead.read(data, id);
     var page = events(1, Long.MAX_VALUE);
     var events = new ArrayList<>(page.events());
     while (page.hasMore()) {
       page = events(page.nextSequenceNr(), Long.MAX_VALUE);
       events.addAll(page.events());
     }
-    var snapshot = Snapshots.load(id, SnapshotCriteria.ALL, head, data);
+    var snapshot = SnapshotRules.load(id, SnapshotCriteria.ALL, head, data);
     if (snapshot.filter(it -> it.sequenceNr() > head.highest()).isPresent()) {
       throw new SequenceConflict(
           id
@@ -121,7 +121,7 @@ public final class EntityCopy {
             head.deletedTo(),
             head.erasedAt()),
         snapshot,
-        States.read(id, head, data)
+        DurableStateRules.read(id, head, data)
             .map(stored -> stored.load(data))
             .filter(it -> it.payload().isPresent()));
   }

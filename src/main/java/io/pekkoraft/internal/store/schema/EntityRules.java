@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.schema;
 
 import static io.pekkoraft.internal.store.schema.RequestRules.result;
 
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
@@ -21,10 +22,9 @@ import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.EventRequest.Undelete;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
-import io.pekkoraft.internal.store.Loaded;
+import io.pekkoraft.internal.store.LoadedEntity;
 import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.replica.ReadHandle;
@@ -35,124 +35,125 @@ import java.util.function.Supplier;
  *
  * @param holds reads how far the projections hold deletions back
  */
-record EntityRules(String id, Head head, ReadHandle handle, Supplier<Holds> holds)
-    implements RequestHandler.OfEntity<Decision<?>> {
+record EntityRules(String id, EntityHead head, ReadHandle handle, Supplier<DeletionHolds> holds)
+    implements RequestHandler.OfEntity<RequestDecision<?>> {
   @Override
-  public Decision<?> append(Append request) {
-    return Events.follows(request, head)
-        ? Events.appendLarge(request, head)
-        : result(Events.requireRepetition(request, head, handle));
+  public RequestDecision<?> append(Append request) {
+    return EventRules.follows(request, head)
+        ? EventRules.appendLarge(request, head)
+        : result(EventRules.requireRepetition(request, head, handle));
   }
 
   @Override
-  public Decision<?> describe(Describe request) {
+  public RequestDecision<?> describe(Describe request) {
     return result(head.summary(id));
   }
 
   @Override
-  public Decision<?> recover(Recover request) {
-    var snapshot = Snapshots.load(id, request.criteria(), head, handle);
+  public RequestDecision<?> recover(Recover request) {
+    var snapshot = SnapshotRules.load(id, request.criteria(), head, handle);
     var from = snapshot.map(SnapshotRecord::sequenceNr).orElse(0L) + 1;
     var page =
-        Events.replaySmall(new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE), head, handle);
-    return result(new Loaded(snapshot, page, RepairFence.repairedAt(new Keys(id), handle)));
+        EventRules.replaySmall(new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE), head, handle);
+    return result(new LoadedEntity(snapshot, page, RepairFence.repairedAt(new Keys(id), handle)));
   }
 
   @Override
-  public Decision<?> replay(Replay request) {
-    return result(Events.replay(request, head, handle));
+  public RequestDecision<?> replay(Replay request) {
+    return result(EventRules.replay(request, head, handle));
   }
 
   @Override
-  public Decision<?> loadSnapshot(LoadSnapshot request) {
-    return result(Snapshots.load(id, request.criteria(), head, handle));
+  public RequestDecision<?> loadSnapshot(LoadSnapshot request) {
+    return result(SnapshotRules.load(id, request.criteria(), head, handle));
   }
 
   @Override
-  public Decision<?> saveSnapshot(SaveSnapshot request) {
+  public RequestDecision<?> saveSnapshot(SaveSnapshot request) {
     RepairFence.requireCurrent(request, handle);
-    return Snapshots.save(request, head, handle);
+    return SnapshotRules.save(request, head, handle);
   }
 
   @Override
-  public Decision<?> deleteSnapshots(DeleteSnapshots request) {
+  public RequestDecision<?> deleteSnapshots(DeleteSnapshots request) {
     RepairFence.requireCurrent(request, handle);
-    return Snapshots.delete(request, handle);
+    return SnapshotRules.delete(request, handle);
   }
 
   @Override
-  public Decision<?> deleteEvents(DeleteEvents request) {
+  public RequestDecision<?> deleteEvents(DeleteEvents request) {
     RepairFence.requireCurrent(request, handle);
     return deletion(holds).ofEvents(request.toSequenceNr());
   }
 
   @Override
-  public Decision<?> deleteEntity(DeleteEntity request) {
+  public RequestDecision<?> deleteEntity(DeleteEntity request) {
     return deletion(holds).ofEntity(request);
   }
 
   @Override
-  public Decision<?> prune(Prune request) {
+  public RequestDecision<?> prune(Prune request) {
     return deletion(holds).prune(request);
   }
 
   @Override
-  public Decision<?> resetNumbers(ResetNumbers request) {
+  public RequestDecision<?> resetNumbers(ResetNumbers request) {
     return deletion(holds).reset(request);
   }
 
   @Override
-  public Decision<?> inspect(Inspect request) {
-    return result(new Inspection(id, head, handle).read(request.events()));
+  public RequestDecision<?> inspect(Inspect request) {
+    return result(new EntityInspection(id, head, handle).read(request.events()));
   }
 
   @Override
-  public Decision<?> replaceEvent(ReplaceEvent request) {
-    return Replacement.decide(request, head, handle);
+  public RequestDecision<?> replaceEvent(ReplaceEvent request) {
+    return ReplacementRules.decide(request, head, handle);
   }
 
   @Override
-  public Decision<?> purge(Purge request) {
-    return deletion(() -> Holds.EXPIRED).purge();
+  public RequestDecision<?> purge(Purge request) {
+    return deletion(() -> DeletionHolds.EXPIRED).purge();
   }
 
   @Override
-  public Decision<?> undelete(Undelete request) {
+  public RequestDecision<?> undelete(Undelete request) {
     return Undeletion.decide(request, head, handle);
   }
 
   @Override
-  public Decision<?> sweep(Sweep request) {
+  public RequestDecision<?> sweep(Sweep request) {
     return deletion(() -> request.holds().orElseGet(holds)).resume();
   }
 
   @Override
-  public Decision<?> loadState(LoadState request) {
-    return result(States.read(id, head, handle).map(stored -> stored.load(handle)));
+  public RequestDecision<?> loadState(LoadState request) {
+    return result(DurableStateRules.read(id, head, handle).map(stored -> stored.load(handle)));
   }
 
   @Override
-  public Decision<?> saveState(SaveState request) {
-    return States.save(request, head, handle);
+  public RequestDecision<?> saveState(SaveState request) {
+    return DurableStateRules.save(request, head, handle);
   }
 
   @Override
-  public Decision<?> deleteState(DeleteState request) {
+  public RequestDecision<?> deleteState(DeleteState request) {
     RepairFence.requireCurrent(request, handle);
-    return States.save(States.tombstone(id, request.revision(), request.writeId()), head, handle);
+    return DurableStateRules.save(
+        DurableStateRules.tombstone(id, request.revision(), request.writeId()), head, handle);
   }
 
   @Override
-  public Decision<?> importSlice(ImportSlice request) {
-    return Imports.decide(request);
+  public RequestDecision<?> importSlice(ImportSlice request) {
+    return HistoryImport.decide(request);
   }
 
   @Override
-  public Decision<?> importHead(ImportHead request) {
-    return Imports.decide(request, head);
+  public RequestDecision<?> importHead(ImportHead request) {
+    return HistoryImport.decide(request, head);
   }
 
-  private Deletion deletion(Supplier<Holds> heldBy) {
-    return new Deletion(id, head, handle, heldBy);
+  private DeletionRules deletion(Supplier<DeletionHolds> heldBy) {
+    return new DeletionRules(id, head, handle, heldBy);
   }
 }

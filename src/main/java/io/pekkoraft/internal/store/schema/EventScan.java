@@ -14,7 +14,7 @@ final class EventScan {
 
   private final String id;
   private final Keys keys;
-  private final Head head;
+  private final EntityHead head;
   private final ReadHandle handle;
 
   /** The events up to this number were visited, or are not asked for. */
@@ -27,10 +27,10 @@ final class EventScan {
      * @param bytes the size of the stored value
      * @return false to end the scan
      */
-    boolean visit(Events.Stored event, int bytes);
+    boolean visit(EventRules.Stored event, int bytes);
   }
 
-  EventScan(String id, Head head, ReadHandle handle) {
+  EventScan(String id, EntityHead head, ReadHandle handle) {
     this.id = id;
     this.keys = new Keys(id);
     this.head = head;
@@ -67,7 +67,7 @@ final class EventScan {
   }
 
   private boolean visit(byte[] value, Visitor visitor) {
-    var stored = Events.Stored.decode(value);
+    var stored = EventRules.Stored.decode(value);
     if (stored.predecessor() > reached) {
       throw MissingData.event(id, stored.predecessor());
     }

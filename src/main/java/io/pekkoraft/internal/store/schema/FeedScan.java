@@ -49,8 +49,8 @@ final class FeedScan {
   private final Fetch request;
   private final ReadHandle handle;
   private final long end;
-  private final Map<String, Head> heads = new LinkedHashMap<>();
-  private final Map<String, List<Removal>> removals = new LinkedHashMap<>();
+  private final Map<String, EntityHead> heads = new LinkedHashMap<>();
+  private final Map<String, List<EntityRemoval>> removals = new LinkedHashMap<>();
 
   /** By offset, which merges the indexes of several names. */
   private final TreeMap<Long, Reference> references = new TreeMap<>();
@@ -79,11 +79,11 @@ final class FeedScan {
     }
     var name = request.feed().name();
     switch (request.feed().kind()) {
-      case EVENTS_BY_TYPE -> collect(Index.EVENTS_BY_TYPE, name);
-      case EVENTS_BY_TAG -> collect(Index.EVENTS_BY_TAG, name);
-      case STATES_BY_TYPE -> collect(Index.STATES_BY_TYPE, name);
-      case STATES_BY_TAG -> collect(Index.STATES_BY_TAG, name);
-      case IDS -> collect(Index.IDS, name);
+      case EVENTS_BY_TYPE -> collect(FeedIndex.EVENTS_BY_TYPE, name);
+      case EVENTS_BY_TAG -> collect(FeedIndex.EVENTS_BY_TAG, name);
+      case STATES_BY_TYPE -> collect(FeedIndex.STATES_BY_TYPE, name);
+      case STATES_BY_TAG -> collect(FeedIndex.STATES_BY_TAG, name);
+      case IDS -> collect(FeedIndex.IDS, name);
       case ALL_EVENTS -> collectAllTypes(Namespace.of(name));
       case EVENTS_BY_ID -> replay(name);
     }
@@ -112,7 +112,7 @@ final class FeedScan {
   }
 
   private void replay(String id) {
-    var head = Head.require(handle, id);
+    var head = EntityHead.require(handle, id);
     if (head.highest() >= request.numbers().to()) {
       readTo = Long.MAX_VALUE; // No later event is in the range.
     }
@@ -131,14 +131,15 @@ final class FeedScan {
 
   /** Merges the indexes of the entity types, so that a write needs no further key. */
   private void collectAllTypes(Namespace namespace) {
-    var types = IndexNames.of(handle, Index.EVENTS_BY_TYPE).stream().filter(namespace::contains);
-    collect(Index.EVENTS_BY_TYPE, types.toArray(String[]::new));
+    var types =
+        IndexNames.of(handle, FeedIndex.EVENTS_BY_TYPE).stream().filter(namespace::contains);
+    collect(FeedIndex.EVENTS_BY_TYPE, types.toArray(String[]::new));
   }
 
   /** The names take turns, so that none passes deleted keys beyond the end of the page. */
-  private void collect(Index index, String... names) {
+  private void collect(FeedIndex index, String... names) {
     mayHideEvents =
-        (index == Index.EVENTS_BY_TYPE || index == Index.EVENTS_BY_TAG)
+        (index == FeedIndex.EVENTS_BY_TYPE || index == FeedIndex.EVENTS_BY_TAG)
             && (mayHave(Keys.STAGING_MARKS)
                 || request.after() < request.removedTo() && mayHave(Keys.REMOVALS)
                 || !request.isForProjection()
@@ -174,7 +175,7 @@ final class FeedScan {
 
     int hiddenEntries;
 
-    Collector(Index index, String name) {
+    Collector(FeedIndex index, String name) {
       this.scan = new IndexScan(handle, index, name, request.after());
     }
 
@@ -214,8 +215,9 @@ final class FeedScan {
     }
     var ofId =
         removals.computeIfAbsent(
-            reference.persistenceId(), id -> Removal.read(new Keys(id), headOf(reference), handle));
-    return Removal.following(reference.number(), ofId)
+            reference.persistenceId(),
+            id -> EntityRemoval.read(new Keys(id), headOf(reference), handle));
+    return EntityRemoval.following(reference.number(), ofId)
         .filter(removal -> removal.at() <= request.removedTo())
         .isPresent();
   }
@@ -224,8 +226,8 @@ final class FeedScan {
     return reference.number() <= headOf(reference).deletedTo();
   }
 
-  private Head headOf(Reference reference) {
-    return heads.computeIfAbsent(reference.persistenceId(), id -> Head.require(handle, id));
+  private EntityHead headOf(Reference reference) {
+    return heads.computeIfAbsent(reference.persistenceId(), id -> EntityHead.require(handle, id));
   }
 
   private void load(List<Reference> wanted) {
@@ -270,16 +272,16 @@ final class FeedScan {
     if (request.feed().isOfStates()) {
       var state = value.orElseThrow(() -> MissingData.state(name, reference.number()));
       return Optional.of(
-          Entry.of(reference.offset(), name, States.Stored.decode(state).load(handle)));
+          Entry.of(reference.offset(), name, DurableStateRules.Stored.decode(state).load(handle)));
     }
     // The deletion of an event that was already missing leaves its index entries.
     if (value.isEmpty() && !isHidden(reference) && !isDeleted(reference)) {
       throw MissingData.event(name, reference.number());
     }
-    return value.map(event -> entryOf(name, Events.Stored.decode(event)));
+    return value.map(event -> entryOf(name, EventRules.Stored.decode(event)));
   }
 
-  private Entry entryOf(String id, Events.Stored stored) {
+  private Entry entryOf(String id, EventRules.Stored stored) {
     return Entry.of(stored.offset(), id, stored.load(handle));
   }
 }

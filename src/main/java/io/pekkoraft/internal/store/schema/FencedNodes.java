@@ -3,7 +3,7 @@ package io.pekkoraft.internal.store.schema;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ public final class FencedNodes {
   /**
    * @throws CommandRefused if the sender is fenced
    */
-  public void requireAbsent(Sender sender) {
+  public void requireAbsent(RequestSender sender) {
     if (uids.contains(sender.uid())) {
       throw new CommandRefused(
           CommandRefused.Reason.EVICTED,

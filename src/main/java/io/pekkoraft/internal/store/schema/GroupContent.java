@@ -45,15 +45,18 @@ public record GroupContent(ReadHandle handle) {
     return WriterHandover.lastOffset(handle);
   }
 
-  public void heads(BiConsumer<String, Head> visitor) {
-    scan(Keys.HEADS, (key, value) -> visitor.accept(Keys.idOf(key), Head.decode(value)));
+  public void heads(BiConsumer<String, EntityHead> visitor) {
+    scan(Keys.HEADS, (key, value) -> visitor.accept(Keys.idOf(key), EntityHead.decode(value)));
   }
 
   /**
    * @param isWanted gets the offset and the tags, before a large payload is loaded
    */
   public void events(
-      String id, Head head, BiPredicate<Long, Collection<String>> isWanted, EventVisitor visitor) {
+      String id,
+      EntityHead head,
+      BiPredicate<Long, Collection<String>> isWanted,
+      EventVisitor visitor) {
     EventScan.Visitor ifWanted =
         (stored, bytes) -> {
           if (isWanted.test(stored.offset(), stored.event().tags())) {
@@ -67,23 +70,25 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /** Whether the last event of an id has at most this offset, and so all its events have. */
-  public boolean endsBy(String id, Head head, long offset) {
+  public boolean endsBy(String id, EntityHead head, long offset) {
     var last = handle.get(new Keys(id).event(head.highest()));
-    return last.isPresent() && Events.Stored.decode(last.get()).offset() <= offset;
+    return last.isPresent() && EventRules.Stored.decode(last.get()).offset() <= offset;
   }
 
   /** The newest first. */
-  public void snapshots(String id, Head head, Consumer<SnapshotRecord> visitor) {
-    var next = Snapshots.load(id, SnapshotCriteria.ALL, head, handle);
+  public void snapshots(String id, EntityHead head, Consumer<SnapshotRecord> visitor) {
+    var next = SnapshotRules.load(id, SnapshotCriteria.ALL, head, handle);
     while (next.isPresent()) {
       visitor.accept(next.get());
-      next = Snapshots.load(id, SnapshotCriteria.upTo(next.get().sequenceNr() - 1), head, handle);
+      next =
+          SnapshotRules.load(id, SnapshotCriteria.upTo(next.get().sequenceNr() - 1), head, handle);
     }
   }
 
   /** Visits the durable state or its tombstone, with its offset. */
-  public void state(String id, Head head, ObjLongConsumer<StateRecord> visitor) {
-    States.read(id, head, handle).ifPresent(it -> visitor.accept(it.load(handle), it.offset()));
+  public void state(String id, EntityHead head, ObjLongConsumer<StateRecord> visitor) {
+    DurableStateRules.read(id, head, handle)
+        .ifPresent(it -> visitor.accept(it.load(handle), it.offset()));
   }
 
   /**
@@ -155,7 +160,7 @@ public record GroupContent(ReadHandle handle) {
     scan(
         Keys.REMOVALS,
         (key, value) ->
-            marksOfUnswept(Keys.idOfRemoval(key), Optional.of(Removal.decode(key, value)))
+            marksOfUnswept(Keys.idOfRemoval(key), Optional.of(EntityRemoval.decode(key, value)))
                 .forEach(visitor));
   }
 
@@ -163,24 +168,24 @@ public record GroupContent(ReadHandle handle) {
    * @param removal selects the events that it has deleted. If empty, the result has the marks of
    *     other deletions, and the summaries of the removals
    */
-  private List<DeletionMark> marksOfUnswept(String id, Optional<Removal> removal) {
+  private List<DeletionMark> marksOfUnswept(String id, Optional<EntityRemoval> removal) {
     var keys = new Keys(id);
-    var head = Head.read(handle, id);
-    var removals = Removal.read(keys, head, handle);
+    var head = EntityHead.read(handle, id);
+    var removals = EntityRemoval.read(keys, head, handle);
     var marks = new DeletionMarks(id);
     handle.scan(
         Keys.after(keys.event(head.sweptTo())),
         Keys.after(keys.event(head.deletedTo())),
         (key, value) -> {
-          var stored = Events.Stored.decode(value);
-          if (Removal.deleting(Keys.numberOf(key), removals).equals(removal)) {
+          var stored = EventRules.Stored.decode(value);
+          if (EntityRemoval.deleting(Keys.numberOf(key), removals).equals(removal)) {
             marks.add(marks.topicsOf(stored.event()), stored.offset());
           } else if (removal.isEmpty()) {
             marks.add(RemovalMarks.summariesOf(marks.topicsOf(stored.event())), stored.offset());
           }
           return true;
         });
-    return marks.marks(removal.map(Removal::at).orElse(0L));
+    return marks.marks(removal.map(EntityRemoval::at).orElse(0L));
   }
 
   /** The ranges up to {@code end} from which a slice of this group lets no query resume. */

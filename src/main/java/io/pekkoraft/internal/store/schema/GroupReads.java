@@ -36,7 +36,7 @@ public record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRea
           from,
           to,
           (key, value) -> {
-            ids.add(Head.decode(value).summary(Keys.idOf(key)));
+            ids.add(EntityHead.decode(value).summary(Keys.idOf(key)));
             return ids.size() < request.limit();
           });
     }
@@ -60,12 +60,12 @@ public record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRea
 
   @Override
   public SourceBacklog findBacklog(FindBacklog request) {
-    return Backlogs.find(request, handle);
+    return BacklogScanner.find(request, handle);
   }
 
   @Override
   public EventPlace locateEvent(LocateEvent request) {
-    return Backlogs.locate(request, handle);
+    return BacklogScanner.locate(request, handle);
   }
 
   @Override

@@ -2,9 +2,9 @@ package io.pekkoraft.internal.store.schema;
 
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.replica.ReadHandle;
@@ -88,9 +88,10 @@ public record HeldEvents(List<Step> steps) {
     return feed ->
         feed.contains(Slices.sliceOf(id))
             && switch (feed.kind()) {
-              case EVENTS_BY_TYPE -> feed.name().equals(Index.typeOf(id));
+              case EVENTS_BY_TYPE -> feed.name().equals(FeedIndex.typeOf(id));
               case EVENTS_BY_TAG ->
-                  event.tags().stream().anyMatch(tag -> feed.name().equals(Index.name(id, tag)));
+                  event.tags().stream()
+                      .anyMatch(tag -> feed.name().equals(FeedIndex.name(id, tag)));
               case ALL_EVENTS -> Namespace.of(feed.name()).contains(id);
               default -> false;
             };
@@ -101,7 +102,7 @@ public record HeldEvents(List<Step> steps) {
    *
    * @param after the last id of the previous page; empty for the first page
    */
-  public static List<Found> find(ReadHandle handle, String after, int limit, Holds holds) {
+  public static List<Found> find(ReadHandle handle, String after, int limit, DeletionHolds holds) {
     var found = new ArrayList<Found>();
     handle.scan(
         after.isEmpty() ? Keys.HOLD_MARKS : Keys.after(new Keys(after).holdMark()),
@@ -113,15 +114,15 @@ public record HeldEvents(List<Step> steps) {
     return found;
   }
 
-  private Found judge(String id, ReadHandle handle, Holds holds) {
+  private Found judge(String id, ReadHandle handle, DeletionHolds holds) {
     var keys = new Keys(id);
-    var head = Head.read(handle, id);
+    var head = EntityHead.read(handle, id);
     var deletion = steps.get(0).deletion();
-    var first = new ArrayList<Events.Stored>();
+    var first = new ArrayList<EventRules.Stored>();
     handle.scan(
         keys.event(head.sweptTo() + 1),
         Keys.after(keys.event(head.deletedTo())),
-        (key, value) -> !first.add(Events.Stored.decode(value)));
+        (key, value) -> !first.add(EventRules.Stored.decode(value)));
     if (first.isEmpty()) {
       return new Found(id, deletion, 0, false, List.of());
     }

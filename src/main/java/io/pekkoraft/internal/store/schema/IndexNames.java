@@ -24,13 +24,13 @@ final class IndexNames {
   private byte[] from;
   private @Nullable String found;
 
-  private IndexNames(ReadHandle handle, Index index) {
+  private IndexNames(ReadHandle handle, FeedIndex index) {
     this.handle = handle;
     this.from = new byte[] {(byte) index.kind()};
     this.end = Keys.endOf(from);
   }
 
-  static List<String> of(ReadHandle handle, Index index) {
+  static List<String> of(ReadHandle handle, FeedIndex index) {
     var names = new ArrayList<String>();
     for (var scan = new IndexNames(handle, index); scan.findNext(); ) {
       names.add(scan.found);

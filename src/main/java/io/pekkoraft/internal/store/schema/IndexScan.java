@@ -12,7 +12,7 @@ final class IndexScan {
   static final int MAX_SKIPPED = 4096;
 
   private final ReadHandle handle;
-  private final Index index;
+  private final FeedIndex index;
   private final String name;
   private long position;
 
@@ -21,7 +21,7 @@ final class IndexScan {
 
   private boolean isStopped;
 
-  IndexScan(ReadHandle handle, Index index, String name, long after) {
+  IndexScan(ReadHandle handle, FeedIndex index, String name, long after) {
     this.handle = handle;
     this.index = index;
     this.name = name;

@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
  * by a number is preceded by its length.
  *
  * <pre>
- * h slice id              the {@link Head}
+ * h slice id              the {@link EntityHead}
  * e slice id sequenceNr   an event
  * s slice id ~sequenceNr  a snapshot; the newest comes first
  * d slice id              the durable state
@@ -30,24 +30,24 @@ import java.util.zip.CRC32C;
  * w slice name ...        its other keys: see {@code ProjectionKeys}
  * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
  * X topic offset slice    the same, in the order in which a projection looks for it
- * q slice id sequenceNr   a removed entity still has event keys: see {@link Removal}
+ * q slice id sequenceNr   a removed entity still has event keys: see {@link EntityRemoval}
  * Q topic removal slice   the offset of the last swept event of that entity
  * a slice age             never stored: see {@link EarlierDeletion}
- * i slice                 the last offset of an imported export: see {@link Imports}
+ * i slice                 the last offset of an imported export: see {@link HistoryImport}
  * i slice set offset      a gap of that export, which ends at the offset
- * y slice id              a payload of the id was replaced: see {@link Replacement}
+ * y slice id              a payload of the id was replaced: see {@link ReplacementRules}
  * o slice checksum        the last repair of an id: see {@link RepairFence}
  * z slice offset          the offsets of events that were put back: see {@link Undeletion}
- * index name offset       persistence id and sequence number: see {@link Index}
+ * index name offset       persistence id and sequence number: see {@link FeedIndex}
  * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
  * r slice offset          an offset that was refused
  * t                       the open {@link TimeMark}
  * t offset                a closed one
  * c                       the ceiling: no writer has promised a watermark above it and n
  * f                       the {@link FencedNodes}
- * m group key             a key of a group before the last regrouping: see {@link Opening}
+ * m group key             a key of a group before the last regrouping: see {@link RegroupedGroupSetup}
  * n                       the last offset that the group has assigned
- * u slice id              the id has an unfinished change: see {@link Staging}
+ * u slice id              the id has an unfinished change: see {@link StagedKeys}
  * v                       the newest format version in which keys and values were written
  * </pre>
  *
@@ -176,7 +176,7 @@ public final class Keys {
         .toList();
   }
 
-  static byte[] indexEntry(Index index, String name, long offset) {
+  static byte[] indexEntry(FeedIndex index, String name, long offset) {
     var bytes = name(name);
     return begin(index.kind(), bytes.length, bytes.length + Long.BYTES)
         .put(bytes)

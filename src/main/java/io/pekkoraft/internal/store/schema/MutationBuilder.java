@@ -26,9 +26,9 @@ public final class MutationBuilder {
   private long lastOffset;
 
   /** What may be written before the last step; null until there is any. */
-  private @Nullable Staging staging;
+  private @Nullable StagedKeys staging;
 
-  private Optional<Head> head = Optional.empty();
+  private Optional<EntityHead> head = Optional.empty();
   private FollowUp followUp = FollowUp.NONE;
 
   /** What the writer does after the commit. */
@@ -82,7 +82,7 @@ public final class MutationBuilder {
     if (atomic.size() == 0) {
       return List.of();
     }
-    Staging.requireFit(atomic.size(), maxBytes);
+    StagedKeys.requireFit(atomic.size(), maxBytes);
     anyOffset(); // A deletion, too, has a place in the order.
     return staging == null ? List.of(atomic.build()) : staging.stepsEndingWith(atomic);
   }
@@ -92,7 +92,7 @@ public final class MutationBuilder {
   }
 
   /** The new head of the request's id; empty if it has not changed. */
-  public Optional<Head> head() {
+  public Optional<EntityHead> head() {
     return head;
   }
 
@@ -140,18 +140,18 @@ public final class MutationBuilder {
     atomic.delete(key);
   }
 
-  void putHead(Keys keys, Head newHead) {
+  void putHead(Keys keys, EntityHead newHead) {
     head = Optional.of(newHead);
-    if (newHead.equals(Head.NONE)) {
+    if (newHead.equals(EntityHead.NONE)) {
       delete(keys.head());
     } else {
       put(keys.head(), newHead.encode());
     }
   }
 
-  public Staging staging(Keys keys) {
+  public StagedKeys staging(Keys keys) {
     if (staging == null) {
-      staging = new Staging(keys, maxBytes);
+      staging = new StagedKeys(keys, maxBytes);
     }
     return staging;
   }

@@ -77,10 +77,11 @@ public final class OffsetGaps {
    */
   static boolean contain(ReadHandle handle, long offset) {
     var slice = Offsets.sliceOf(offset);
-    var importedTo = Imports.lastOffset(handle, slice);
+    var importedTo = HistoryImport.lastOffset(handle, slice);
     if (offset <= Offsets.reservedAfter(importedTo)) {
       return offset > importedTo
-          || Imports.gaps(handle, slice, offset, 1).stream().anyMatch(gap -> gap.after() < offset)
+          || HistoryImport.gaps(handle, slice, offset, 1).stream()
+              .anyMatch(gap -> gap.after() < offset)
           || handle.get(Keys.refusedOffset(offset)).isPresent();
     }
     var latest = new ArrayList<Gap>();
@@ -100,10 +101,10 @@ public final class OffsetGaps {
 
   /** All gaps of a slice, in a store whose last write has the offset {@code end}. */
   static List<OffsetRange> of(ReadHandle handle, int slice, long end) {
-    var importedTo = Imports.lastOffset(handle, slice);
+    var importedTo = HistoryImport.lastOffset(handle, slice);
     var start = Offsets.reservedAfter(importedTo);
     var last = WriterHandover.lastOffset(handle);
-    var gaps = new ArrayList<>(Imports.gaps(handle, slice, 0, Integer.MAX_VALUE));
+    var gaps = new ArrayList<>(HistoryImport.gaps(handle, slice, 0, Integer.MAX_VALUE));
     gaps.add(new OffsetRange(importedTo, start));
     handle.scan(
         Keys.offsetGap(last, Slices.COUNT),

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.schema;
 
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 
 /**
@@ -13,11 +13,11 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
  */
 public interface ProjectionDecider {
   /** Reads what a request needs, and returns its result or change: see {@link RequestRules}. */
-  Decision<?> decide(ProjectionRequest<?> request, ReadHandle handle);
+  RequestDecision<?> decide(ProjectionRequest<?> request, ReadHandle handle);
 
   /** Decides the next batch of the background work of a projection, such as deleting old rows. */
-  Decision<?> sweep(String projection, ReadHandle handle);
+  RequestDecision<?> sweep(String projection, ReadHandle handle);
 
   /** Returns the events that the projections stored in this group have yet to process. */
-  Holds holds(ReadHandle handle);
+  DeletionHolds holds(ReadHandle handle);
 }

@@ -61,24 +61,24 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     changes.forEach(
         (key, value) -> {
           if (isOfGroup(key)) {
-            setAside.put(Opening.setAside(source, key), value);
-          } else if (!Opening.isSetAside(key)) {
+            setAside.put(RegroupedGroupSetup.setAside(source, key), value);
+          } else if (!RegroupedGroupSetup.isSetAside(key)) {
             partOf(sliceOf(key, value), parts).put(key, value);
           }
         },
         key -> {
           if (isOfGroup(key)) {
-            setAside.delete(Opening.setAside(source, key));
+            setAside.delete(RegroupedGroupSetup.setAside(source, key));
           } else {
             partsWith(key, parts).forEach(part -> part.delete(key));
           }
         });
     // The erasure of a new group counts from this time, which is not after any of the deletions.
-    var stamp = changes.stamps().stream().findFirst();
+    var writeMarker = changes.writeMarkers().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
     parts.forEach(
         (group, part) -> {
-          stamp.filter(it -> part.size() > 0).ifPresent(part::stamp);
+          writeMarker.filter(it -> part.size() > 0).ifPresent(part::writeMarker);
           divided.put(group, part.build());
         });
     return divided;
@@ -86,7 +86,7 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
 
   /** The changes that make a new group ready to serve, once it has all keys. */
   public Mutations finish(ReadHandle handle, int group) {
-    return Opening.read(handle).merge(this, group);
+    return RegroupedGroupSetup.read(handle).merge(this, group);
   }
 
   /**
@@ -94,7 +94,7 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
    * new group's own keys, this is known before {@link #finish}.
    */
   public static long offsetBound(ReadHandle handle, long nowMicros) {
-    return Opening.read(handle).offsetBound(nowMicros);
+    return RegroupedGroupSetup.read(handle).offsetBound(nowMicros);
   }
 
   private static int sliceOf(byte[] key, byte[] value) {
@@ -136,7 +136,7 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
       case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r', 'j', 'w', 'x', 'y', 'z', 'i', 'o' -> false;
       case 'a', 'k', 'X', 'q', 'Q' -> false;
       default -> {
-        if (!Index.hasKind(key[0])) {
+        if (!FeedIndex.hasKind(key[0])) {
           throw new IllegalArgumentException("A key has the unknown kind " + key[0] + ".");
         }
         yield true;

@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Remembers the last swept event of each {@link Removal}, for each topic. A projection has a gap if
- * it has started before the removal, and is behind that event.
+ * Remembers the last swept event of each {@link EntityRemoval}, for each topic. A projection has a
+ * gap if it has started before the removal, and is behind that event.
  *
  * <p>Unlike {@link DeletionMarks}, these marks are not merged within a slice. A merged mark could
  * pair the late event of an old removal with the offset of a new removal, and so report a gap that
@@ -96,16 +96,17 @@ final class RemovalMarks {
     }
 
     boolean addUnswept(byte[] key, byte[] value) {
-      var removal = Removal.decode(key, value);
+      var removal = EntityRemoval.decode(key, value);
       if (request.after() < removal.at() && removal.at() <= request.upTo()) {
         var id = Keys.idOfRemoval(key);
         var keys = new Keys(id);
         var marks = new DeletionMarks(id);
         handle.scan(
-            keys.event(Head.read(handle, id).sweptTo() + 1),
+            keys.event(EntityHead.read(handle, id).sweptTo() + 1),
             keys.event(removal.tombstone()),
             (eventKey, event) -> {
-              topicsOf(removal.at()).addAll(marks.topicsOf(Events.Stored.decode(event).event()));
+              topicsOf(removal.at())
+                  .addAll(marks.topicsOf(EventRules.Stored.decode(event).event()));
               return ++reads <= MAX_READS;
             });
       }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.store.schema;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.Describe;
@@ -12,7 +13,6 @@ import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.EventRequest.WriterRead;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -31,8 +31,8 @@ import java.util.function.LongConsumer;
  * Decides the requests. The caller ensures that no other request of the same id is under way.
  *
  * <p>A rule has two halves. The first reads the store, on a reader thread, and returns a {@link
- * Decision}. The second, that decision, runs in the writer: only there are offsets assigned in the
- * order of the commits. It reads nothing, so the writer never waits for the disk.
+ * RequestDecision}. The second, that decision, runs in the writer: only there are offsets assigned
+ * in the order of the commits. It reads nothing, so the writer never waits for the disk.
  */
 public final class RequestRules {
   private static final int MAX_BYTES_PER_READ = 1 << 20;
@@ -43,11 +43,11 @@ public final class RequestRules {
    * Decides a request that needs nothing but the head; empty for the others. The writer calls it on
    * its own thread, so a large append, which takes long to measure, is not among them.
    */
-  public static Optional<Decision<?>> decideFromHead(IdRequest<?> request, Head head) {
+  public static Optional<RequestDecision<?>> decideFromHead(IdRequest<?> request, EntityHead head) {
     if (request instanceof Append append
-        && Events.follows(append, head)
+        && EventRules.follows(append, head)
         && append.workload() == Workload.WRITE) {
-      return Optional.of(change -> Events.append(append, head, change));
+      return Optional.of(change -> EventRules.append(append, head, change));
     } else if (request instanceof Describe) {
       return Optional.of(result(head.summary(request.persistenceId())));
     }
@@ -59,7 +59,7 @@ public final class RequestRules {
    *
    * @param head the stored head of the request's id, if it was read
    */
-  public record Decided(Decision<?> decision, Optional<Head> head) {}
+  public record Decided(RequestDecision<?> decision, Optional<EntityHead> head) {}
 
   /**
    * Decides the first requests, at least one. It stops early when it has read much, so that it
@@ -179,7 +179,7 @@ public final class RequestRules {
     }
   }
 
-  private static Decision<?> refusal(RuntimeException reason) {
+  private static RequestDecision<?> refusal(RuntimeException reason) {
     return change -> {
       throw reason;
     };
@@ -199,15 +199,15 @@ public final class RequestRules {
         // A deletion would remove the sweep mark, and cleared rows would stay for good.
         throw new SequenceConflict(id + " is a projection, not an entity.");
       }
-      var head = Head.require(handle, id);
+      var head = EntityHead.require(handle, id);
       var decision =
           decideFromHead(request, head)
               .orElseGet(() -> request.decideBy(new EntityRules(id, head, handle, this::holds)));
       return new Decided(decision, Optional.of(head));
     }
 
-    private Holds holds() {
-      return isOnlyGroup ? projections.holds(handle) : Holds.UNKNOWN;
+    private DeletionHolds holds() {
+      return isOnlyGroup ? projections.holds(handle) : DeletionHolds.UNKNOWN;
     }
 
     @Override
@@ -226,12 +226,12 @@ public final class RequestRules {
     }
   }
 
-  private static Decided withoutHead(Decision<?> decision) {
+  private static Decided withoutHead(RequestDecision<?> decision) {
     return new Decided(decision, Optional.empty());
   }
 
   /** A decision that changes nothing, and returns {@code result}. */
-  public static Decision<?> result(Object result) {
+  public static RequestDecision<?> result(Object result) {
     return change -> result;
   }
 }

@@ -57,7 +57,7 @@ final class TimeSearch {
     return new TimeRanges(
         search.joinedRanges(),
         WriterHandover.lastOffset(handle),
-        Imports.lastOffset(handle, request.slice()),
+        HistoryImport.lastOffset(handle, request.slice()),
         Undeletion.offsets(handle));
   }
 

@@ -31,7 +31,7 @@ final class Undeletion {
     return ranges;
   }
 
-  static Decision<Done> decide(Undelete request, Head head, ReadHandle handle) {
+  static RequestDecision<Done> decide(Undelete request, EntityHead head, ReadHandle handle) {
     var id = request.persistenceId();
     if (head.exists()) {
       throw new SequenceConflict(id + " exists. To replace it, delete it first.");
@@ -49,7 +49,7 @@ final class Undeletion {
                     new StateRecord(
                         head.revision() + 1,
                         it.timestamp(),
-                        States.ADMIN_WRITE_ID,
+                        DurableStateRules.ADMIN_WRITE_ID,
                         it.payload(),
                         it.tag()));
     var withState = state.map(it -> begun.withRevision(it.revision())).orElse(begun);
@@ -64,13 +64,13 @@ final class Undeletion {
         history.events().stream().map(it -> it.withSequenceNr(shift + it.sequenceNr())).toList();
     // Each part writes a head, and the last one wins. So each begins with the head that the part
     // before it leaves.
-    var parts = new ArrayList<Decision<Done>>();
-    state.ifPresent(it -> parts.add(States.save(new SaveState(id, it), begun, handle)));
+    var parts = new ArrayList<RequestDecision<Done>>();
+    state.ifPresent(it -> parts.add(DurableStateRules.save(new SaveState(id, it), begun, handle)));
     snapshot.ifPresent(
-        it -> parts.add(Snapshots.save(new SaveSnapshot(id, it), withState, handle)));
+        it -> parts.add(SnapshotRules.save(new SaveSnapshot(id, it), withState, handle)));
     if (!events.isEmpty()) {
       parts.add(
-          Events.appendLarge(
+          EventRules.appendLarge(
               new Append(id, Append.ANY, events),
               snapshot.isPresent() ? withState.withSnapshot() : withState));
     }

@@ -17,8 +17,8 @@ public final class WriteTime {
 
   private static Optional<Long> timestampOf(byte[] key, byte[] value) {
     return switch (key[0]) {
-      case 'e' -> Optional.of(Events.Stored.decode(value).event().timestamp());
-      case 'd' -> Optional.of(States.Stored.decode(value).timestamp());
+      case 'e' -> Optional.of(EventRules.Stored.decode(value).event().timestamp());
+      case 'd' -> Optional.of(DurableStateRules.Stored.decode(value).timestamp());
       default -> Optional.empty();
     };
   }

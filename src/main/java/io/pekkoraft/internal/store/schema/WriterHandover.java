@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.store.schema;
 
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.replica.Mutations;
@@ -30,7 +30,7 @@ public record WriterHandover(
     FencedNodes fenced,
     Optional<TimeMark> timeMark) {
   /** The most that the last stamp and {@link #putLastOffset} add to a batch. */
-  public static final int LAST_OFFSET_BYTES = Mutations.Stamp.BYTES + Mutations.OVERHEAD + 11;
+  public static final int LAST_OFFSET_BYTES = Mutations.WriteMarker.BYTES + Mutations.OVERHEAD + 11;
 
   /**
    * @throws IllegalStateException if the group has a newer format version. This build would erase
@@ -48,9 +48,9 @@ public record WriterHandover(
         formatVersion,
         lastOffset(handle),
         numberAt(Keys.CEILING, handle),
-        Staging.cleanup(handle),
+        StagedKeys.cleanup(handle),
         unswept,
-        !HeldEvents.find(handle, "", 1, Holds.UNKNOWN).isEmpty(),
+        !HeldEvents.find(handle, "", 1, DeletionHolds.UNKNOWN).isEmpty(),
         FencedNodes.read(handle),
         TimeMark.readOpen(handle));
   }

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.scrub;
 
-import io.pekkoraft.internal.core.common.util.Job.Next;
+import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,13 +23,13 @@ final class CheckSequence {
   private final Consumer<String> onResult;
   private final Deque<String> remaining;
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
-  private Optional<Check> current = Optional.empty();
+  private Optional<ScrubCheck> current = Optional.empty();
   private boolean haveAllResults = true;
 
   /** Begins checks by their names. */
   interface Checks {
     /** Empty if there is nothing to check, as for a replica that has left the node. */
-    Optional<Check> begin(String name) throws IOException;
+    Optional<ScrubCheck> begin(String name) throws IOException;
   }
 
   /**
@@ -62,7 +62,9 @@ final class CheckSequence {
         current = checks.begin(remaining.element());
       }
       var next = current.isPresent() ? current.get().step(onRead) : Next.END;
-      return next.equals(Next.END) ? endCheck(current.map(Check::hasResult).orElse(true)) : next;
+      return next.equals(Next.END)
+          ? endCheck(current.map(ScrubCheck::hasResult).orElse(true))
+          : next;
     } catch (IOException | RuntimeException e) {
       LOG.info("A check of the scrub has failed, and will be repeated: {}", e.toString());
       return endCheck(false);

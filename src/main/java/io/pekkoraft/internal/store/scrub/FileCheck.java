@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.scrub;
 
 import io.pekkoraft.internal.core.common.files.FileScan;
-import io.pekkoraft.internal.core.common.util.Job.Next;
+import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -13,7 +13,7 @@ import java.util.function.IntConsumer;
  *
  * @param onEnd gets the damage, or an empty value
  */
-record FileCheck(FileScan scan, Consumer<Optional<String>> onEnd) implements Check {
+record FileCheck(FileScan scan, Consumer<Optional<String>> onEnd) implements ScrubCheck {
   @Override
   public Next step(IntConsumer onRead) throws IOException {
     if (!scan.hasEnded()) {

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.scrub;
 
+import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Job.Next;
 import io.pekkoraft.internal.store.scrub.ReplicaComparison.Span;
 import java.util.Collections;
 import java.util.List;
@@ -18,16 +18,16 @@ import java.util.function.IntConsumer;
  * erasures. Spans of different batches still cover all data: damage to a key stays until a batch
  * replaces that key on all replicas.
  */
-final class KeyCheck implements Check {
+final class KeyCheck implements ScrubCheck {
   private static final int ATTEMPTS = 3;
 
   private final Function<Bytes, CompletableFuture<Span>> spans;
   private final Consumer<Bytes> position;
-  private final Consumer<Verdict> onEnd;
+  private final Consumer<ComparisonResult> onEnd;
   private Bytes from;
   private Optional<CompletableFuture<Span>> comparing = Optional.empty();
   private int attempts;
-  private Verdict worst = Verdict.SOUND;
+  private ComparisonResult worst = ComparisonResult.SOUND;
 
   /**
    * @param spans compares the span that begins at a key
@@ -39,7 +39,7 @@ final class KeyCheck implements Check {
       Bytes first,
       Function<Bytes, CompletableFuture<Span>> spans,
       Consumer<Bytes> position,
-      Consumer<Verdict> onEnd) {
+      Consumer<ComparisonResult> onEnd) {
     this.from = first;
     this.spans = spans;
     this.position = position;
@@ -55,7 +55,7 @@ final class KeyCheck implements Check {
     }
     var compared = span.join();
     onRead.accept(compared.cost());
-    return compared.verdict() == Verdict.UNKNOWN && ++attempts < ATTEMPTS
+    return compared.verdict() == ComparisonResult.UNKNOWN && ++attempts < ATTEMPTS
         ? Next.NOW
         : advance(compared);
   }
@@ -63,7 +63,7 @@ final class KeyCheck implements Check {
   private Next advance(Span span) {
     attempts = 0;
     worst = Collections.max(List.of(worst, span.verdict()));
-    if (span.verdict() == Verdict.UNKNOWN || worst == Verdict.OUTVOTED) {
+    if (span.verdict() == ComparisonResult.UNKNOWN || worst == ComparisonResult.OUTVOTED) {
       return end();
     }
     if (span.nextKey().isEmpty()) {
@@ -71,7 +71,7 @@ final class KeyCheck implements Check {
       return end();
     }
     from = span.nextKey().get();
-    if (worst == Verdict.SOUND) {
+    if (worst == ComparisonResult.SOUND) {
       position.accept(from);
     }
     return Next.NOW;
@@ -84,6 +84,6 @@ final class KeyCheck implements Check {
 
   @Override
   public boolean hasResult() {
-    return worst == Verdict.SOUND;
+    return worst == ComparisonResult.SOUND;
   }
 }

@@ -53,7 +53,7 @@ record NodeChecks(
   }
 
   /** See {@link CheckSequence.Checks#begin}. */
-  Optional<Check> begin(String name) throws IOException {
+  Optional<ScrubCheck> begin(String name) throws IOException {
     if (name.equals(ScrubStatus.WAL)) {
       return WalExtension.scrub(system, this::onWalRepaired)
           .map(it -> new FileCheck(it, this::onWalRead));
@@ -68,7 +68,7 @@ record NodeChecks(
   }
 
   /** Like {@link #begin}, but only for a copy that was not found sound yet. */
-  Optional<Check> beginIfCopy(String name) {
+  Optional<ScrubCheck> beginIfCopy(String name) {
     return find(members(), KEYS, name).filter(it -> it.stored().isCopy()).map(this::compareKeys);
   }
 
@@ -80,7 +80,7 @@ record NodeChecks(
     return ClusterClock.get(system).read().instant();
   }
 
-  private Check readTables(Replica replica) {
+  private ScrubCheck readTables(Replica replica) {
     var start = position.tablesOf(replica, now());
     var scan =
         new TableScan(
@@ -88,18 +88,18 @@ record NodeChecks(
             start.lastTable(),
             table ->
                 position.setTables(
-                    replica, new TablePlace(start.generation(), start.beganMillis(), table)));
+                    replica, new TablePlace(start.databaseNumber(), start.beganMillis(), table)));
     return new FileCheck(
         scan,
         noDamage -> {
           position.endTables(replica);
           if (comparison.isEmpty()) {
-            replica.confirm(start.generation(), Instant.ofEpochMilli(start.beganMillis()));
+            replica.confirm(start.databaseNumber(), Instant.ofEpochMilli(start.beganMillis()));
           }
         });
   }
 
-  private Check compareKeys(Replica replica) {
+  private ScrubCheck compareKeys(Replica replica) {
     // Names the generation that is compared. A copy that replaces it must not be confirmed.
     var start = position.keysOf(replica, now());
     return new KeyCheck(
@@ -107,22 +107,22 @@ record NodeChecks(
         from -> comparison.orElseThrow().compare(replica, from, ReplicaComparison.SPAN_BYTES),
         key -> position.setKeys(replica, start.at(key)),
         verdict -> {
-          if (verdict == Verdict.SOUND) {
-            replica.confirm(start.generation(), Instant.ofEpochMilli(start.beganMillis()));
+          if (verdict == ComparisonResult.SOUND) {
+            replica.confirm(start.databaseNumber(), Instant.ofEpochMilli(start.beganMillis()));
           }
           onCompared(replica.group(), verdict);
         });
   }
 
-  private void onCompared(String group, Verdict verdict) {
-    if (verdict == Verdict.DISPUTED) {
+  private void onCompared(String group, ComparisonResult verdict) {
+    if (verdict == ComparisonResult.DISPUTED) {
       if (status.dispute(group)) {
         LOG.error(
             "The replicas of {} differ, and no majority agrees, so none was changed. Any of them"
                 + " may be the sound one. See `pekko-raft ctl status`.",
             group);
       }
-    } else if (verdict != Verdict.UNKNOWN) {
+    } else if (verdict != ComparisonResult.UNKNOWN) {
       status.endDisputes(group::equals);
     }
   }

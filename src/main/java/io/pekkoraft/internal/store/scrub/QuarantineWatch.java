@@ -3,8 +3,8 @@ package io.pekkoraft.internal.store.scrub;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.Placement;
-import io.pekkoraft.internal.core.common.util.Job;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.store.replica.NodeStore;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Reports the databases in the {@link Quarantine}, and deletes each when its group can't need it
  * any more, unless it is outvoted and not released.
  */
-final class QuarantineWatch implements Job {
+final class QuarantineWatch implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
@@ -116,7 +116,7 @@ final class QuarantineWatch implements Job {
     var problem = stopped.findFirst().or(refilling::findFirst);
     status.update("engine", problem);
     isQuiet = entries.isEmpty() && problem.isEmpty();
-    return Stages.all(
+    return CompletionStages.all(
         entries.stream()
             .filter(it -> !it.isOutvoted() || !refilled.contains(it.name()))
             .map(it -> recoveryOfGroup.apply(it.group()).thenApply(found -> new Finding(it, found)))
@@ -144,7 +144,8 @@ final class QuarantineWatch implements Job {
                 peer ->
                     node.flatMap(it -> it.nodeOf(group, peer)).equals(node.map(RaftNode::address)))
             .toList();
-    return Stages.all(peers.all().stream().map(peer -> peers.status(peer, TIMEOUT)).toList())
+    return CompletionStages.all(
+            peers.all().stream().map(peer -> peers.status(peer, TIMEOUT)).toList())
         .thenApply(replies -> recovery(replies.stream().flatMap(Optional::stream).toList(), own));
   }
 

@@ -63,8 +63,8 @@ final class ReplicaComparison {
    * @param cost what the throttle charges for the span
    * @param nextKey where the next span begins; empty after the last
    */
-  record Span(Verdict verdict, int cost, Optional<Bytes> nextKey) {
-    static final Span UNKNOWN = new Span(Verdict.UNKNOWN, 0, Optional.empty());
+  record Span(ComparisonResult verdict, int cost, Optional<Bytes> nextKey) {
+    static final Span UNKNOWN = new Span(ComparisonResult.UNKNOWN, 0, Optional.empty());
   }
 
   ReplicaComparison(ActorSystem<?> system, NodeStore store, Placement placement, RaftNode node) {
@@ -122,9 +122,9 @@ final class ReplicaComparison {
 
   private void end(Replica replica, PinnedHandle handle, @Nullable Span span) {
     handle.close();
-    if (span != null && span.verdict() == Verdict.OUTVOTED) {
+    if (span != null && span.verdict() == ComparisonResult.OUTVOTED) {
       replica.markDamaged(
-          handle.generation(),
+          handle.databaseNumber(),
           "its data differs from that of the majority after batch " + handle.lastBatch(),
           /* isOutvoted= */ true);
     }

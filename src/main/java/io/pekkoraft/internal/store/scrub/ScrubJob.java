@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.scrub;
 
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import io.pekkoraft.internal.store.replica.StoreException;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Runs the checks of the {@link Scrub} when they are due, and at its rate. Each {@link Task} is
  * either at rest or running. The running ones take turns, so a pass of many hours delays no other.
  */
-final class ScrubJob implements Job {
+final class ScrubJob implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
   /** A restart repeats at most the work of this time. */

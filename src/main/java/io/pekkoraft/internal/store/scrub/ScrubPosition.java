@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.scrub;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.replica.NodeStore;
@@ -41,20 +42,22 @@ final class ScrubPosition {
   }
 
   /**
-   * @param generation of the replica. A copy that replaces it is read from its beginning
+   * @param databaseNumber of the replica. A copy that replaces it is read from its beginning
    * @param beganMillis when the reading of the tables began, since 1970
    * @param lastTable the tables with this number and higher ones are verified
    */
-  record TablePlace(long generation, long beganMillis, long lastTable) {}
+  record TablePlace(
+      @JsonProperty("generation") long databaseNumber, long beganMillis, long lastTable) {}
 
   /**
    * Like {@link TablePlace}, for the comparison.
    *
    * @param nextKey all smaller keys are sound
    */
-  record KeyPlace(long generation, long beganMillis, byte[] nextKey) {
+  record KeyPlace(
+      @JsonProperty("generation") long databaseNumber, long beganMillis, byte[] nextKey) {
     KeyPlace at(Bytes key) {
-      return new KeyPlace(generation, beganMillis, key.toArray());
+      return new KeyPlace(databaseNumber, beganMillis, key.toArray());
     }
   }
 
@@ -82,9 +85,9 @@ final class ScrubPosition {
   }
 
   TablePlace tablesOf(Replica replica, Instant now) {
-    var start = new TablePlace(replica.generation(), now.toEpochMilli(), Long.MAX_VALUE);
+    var start = new TablePlace(replica.databaseNumber(), now.toEpochMilli(), Long.MAX_VALUE);
     var known = tables.getOrDefault(replica.name(), start);
-    return known.generation() == start.generation() ? known : start;
+    return known.databaseNumber() == start.databaseNumber() ? known : start;
   }
 
   void setTables(Replica replica, TablePlace place) {
@@ -96,9 +99,9 @@ final class ScrubPosition {
   }
 
   KeyPlace keysOf(Replica replica, Instant now) {
-    var start = new KeyPlace(replica.generation(), now.toEpochMilli(), new byte[0]);
+    var start = new KeyPlace(replica.databaseNumber(), now.toEpochMilli(), new byte[0]);
     var known = keys.getOrDefault(replica.name(), start);
-    return known.generation() == start.generation() ? known : start;
+    return known.databaseNumber() == start.databaseNumber() ? known : start;
   }
 
   /** An empty key ends the comparison. */

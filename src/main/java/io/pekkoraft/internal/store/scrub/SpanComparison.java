@@ -4,11 +4,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.replica.PinnedHandle;
 import io.pekkoraft.internal.store.replica.PinnedHandle.Digest;
+import io.pekkoraft.internal.store.scrub.ComparisonResult.Answer;
 import io.pekkoraft.internal.store.scrub.ReplicaComparison.Pin;
 import io.pekkoraft.internal.store.scrub.ReplicaComparison.Pinned;
 import io.pekkoraft.internal.store.scrub.ReplicaComparison.Read;
 import io.pekkoraft.internal.store.scrub.ReplicaComparison.Span;
-import io.pekkoraft.internal.store.scrub.Verdict.Answer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,7 +63,8 @@ record SpanComparison(
     if (handle.lastBatch() == 0) {
       var isEmpty = pins.values().stream().allMatch(pin -> pin.lastBatch() == 0);
       return CompletableFuture.completedFuture(
-          new Span(isEmpty ? Verdict.SOUND : Verdict.UNKNOWN, 0, Optional.empty()));
+          new Span(
+              isEmpty ? ComparisonResult.SOUND : ComparisonResult.UNKNOWN, 0, Optional.empty()));
     }
     // A replica that awaits its copy, or is from before a recovery, has no say.
     pins.values().removeIf(pin -> pin.groupId() != handle.group().value());
@@ -75,7 +76,7 @@ record SpanComparison(
     var calls = answers(askedFirst(pins, replicas(), handle.isCopy()), pins, request);
     return node.digest(handle, batch, from, maxBytes)
         .thenCompose(own -> judge(own, calls, pins, request))
-        .exceptionally(lagging -> new Span(Verdict.UNKNOWN, maxBytes, Optional.empty()));
+        .exceptionally(lagging -> new Span(ComparisonResult.UNKNOWN, maxBytes, Optional.empty()));
   }
 
   /**
@@ -87,7 +88,8 @@ record SpanComparison(
       Map<PeerId, Pinned> pins,
       Function<PeerId, Read> request) {
     var rest = pins.keySet().stream().filter(peer -> !calls.containsKey(peer)).toList();
-    Predicate<Collection<Answer<Digest>>> confirm = some -> verdict(own, some) == Verdict.SOUND;
+    Predicate<Collection<Answer<Digest>>> confirm =
+        some -> verdict(own, some) == ComparisonResult.SOUND;
     // This node may have to read as much for each of the others.
     var cost = own.cost() * (pins.size() + 1);
     return repliesWithinGrace(calls)
@@ -105,10 +107,10 @@ record SpanComparison(
         .thenApply(all -> new Span(verdict(own, all.values()), cost, own.nextKey()));
   }
 
-  private Verdict verdict(Digest own, Collection<Answer<Digest>> ofOthers) {
+  private ComparisonResult verdict(Digest own, Collection<Answer<Digest>> ofOthers) {
     var answers = new ArrayList<>(ofOthers);
     answers.add(new Answer<>(own, handle.isCopy()));
-    return Verdict.of(own, answers, replicas());
+    return ComparisonResult.of(own, answers, replicas());
   }
 
   /**

@@ -1,17 +1,17 @@
 package io.pekkoraft.internal.store.transfer;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job.Next;
+import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import io.pekkoraft.internal.core.raft.persistence.DiskState.CopyProgress;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Checkpoint;
 import io.pekkoraft.internal.store.replica.Checkpoint.Purpose;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.replica.Replica;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import io.pekkoraft.internal.store.transfer.CheckpointHolder.Open;
 import io.pekkoraft.internal.store.transfer.CheckpointService.RemoteCheckpoint;
 import io.pekkoraft.internal.store.transfer.DownloadState.Event;
@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>After any failure, the download opens its checkpoint again, and continues from what is on the
  * disk, exactly as it does after a restart. {@link DownloadState} has the states and transitions,
- * and {@link DownloadTimeout} has the rule for all waits. Only {@link Copies} calls this class.
+ * and {@link DownloadTimeout} has the rule for all waits. Only {@link ReplicaCopyQueue} calls this
+ * class.
  */
 final class CheckpointDownload {
   private static final int PAGE_BYTES = 512 << 10;
@@ -60,7 +61,7 @@ final class CheckpointDownload {
 
   private record Shortage(long sinceNanos, long requiredBytes) {}
 
-  private record Pull(BatchPosition after, CompletableFuture<Backlog.Page> page) {}
+  private record Pull(BatchPosition after, CompletableFuture<RetainedBatches.Page> page) {}
 
   private final Replica replica;
   private final Setup setup;
@@ -410,8 +411,9 @@ final class CheckpointDownload {
       return Next.after(DownloadTimeout.MIN); // The disk has failed, which the peer reports.
     }
     // A source that has not answered in time has been silent for a while already.
-    var isSilent = Causes.unwrapped(cause) instanceof TimeoutException;
-    reportFailure(Causes.reasonOf(cause), now() - (isSilent ? ReplyTimeout.MIN.toNanos() : 0));
+    var isSilent = ExceptionCauses.unwrapped(cause) instanceof TimeoutException;
+    reportFailure(
+        ExceptionCauses.reasonOf(cause), now() - (isSilent ? ReplyTimeout.MIN.toNanos() : 0));
     on(Event.INTERRUPTED);
     return pause(DownloadTimeout.RETRY_INTERVAL);
   }

@@ -2,13 +2,13 @@ package io.pekkoraft.internal.store.transfer;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Checkpoint;
 import io.pekkoraft.internal.store.replica.Checkpoint.Purpose;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.replica.Replica;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import io.pekkoraft.internal.store.replica.StoreException;
 import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import java.time.Duration;
@@ -116,7 +116,7 @@ final class CheckpointHolder {
   }
 
   /** An empty page means that the replica has applied no later batch. */
-  Backlog.Page batchesAfter(ReadBatches request) {
+  RetainedBatches.Page batchesAfter(ReadBatches request) {
     var handle = request.checkpoint();
     use(handle);
     var replica = replicaOf(handle);
@@ -136,7 +136,7 @@ final class CheckpointHolder {
         : page;
   }
 
-  static long bytesOf(Backlog.Page page) {
+  static long bytesOf(RetainedBatches.Page page) {
     return page.batches().stream().mapToLong(Mutations::size).sum();
   }
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.transfer;
 
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.store.replica.Checkpoint;
 import io.pekkoraft.internal.store.replica.Checkpoint.Purpose;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>A checkpoint in use is deleted too if its replaced files fill the disk. A full node stops
  * writing, but its compactions go on, and beside a checkpoint they can double a replica's size.
  */
-final class CheckpointLeases implements Job {
+final class CheckpointLeases implements BackgroundJob {
   static final Duration SHORT = Duration.ofSeconds(60);
 
   /** Long enough for the restart of a node that receives a copy. */

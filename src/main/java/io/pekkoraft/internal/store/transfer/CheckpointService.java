@@ -9,11 +9,11 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Checkpoint;
 import io.pekkoraft.internal.store.replica.Checkpoint.Purpose;
 import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import io.pekkoraft.internal.store.transfer.CheckpointHolder.Handle;
 import io.pekkoraft.internal.store.transfer.CheckpointHolder.Mismatch;
 import io.pekkoraft.internal.store.transfer.CheckpointHolder.Open;
@@ -51,7 +51,7 @@ public final class CheckpointService {
   private final Optional<CheckpointHolder> holder;
   private final Endpoint<Open, Checkpoint> opening;
   private final Endpoint<Read, byte[]> reading;
-  private final Endpoint<ReadBatches, Backlog.Page> readingBatches;
+  private final Endpoint<ReadBatches, RetainedBatches.Page> readingBatches;
   private final Endpoint<Mismatch, Empty> reporting;
   private final Endpoint<Handle, Empty> renewal;
   private final Endpoint<Handle, Empty> closing;
@@ -91,7 +91,11 @@ public final class CheckpointService {
     this.opening = serve("open", Open.class, Checkpoint.class, CheckpointHolder::open);
     this.reading = serve("read", Read.class, byte[].class, CheckpointHolder::read);
     this.readingBatches =
-        serve("batches", ReadBatches.class, Backlog.Page.class, CheckpointHolder::batchesAfter);
+        serve(
+            "batches",
+            ReadBatches.class,
+            RetainedBatches.Page.class,
+            CheckpointHolder::batchesAfter);
     this.reporting = serveAction("mismatch", Mismatch.class, CheckpointHolder::checkMismatch);
     this.renewal = serveAction("renew", Handle.class, CheckpointHolder::renew);
     this.closing = serveAction("close", Handle.class, CheckpointHolder::close);
@@ -226,13 +230,13 @@ public final class CheckpointService {
      *
      * @param maxBytes about the size of a full page; at most 512 KiB
      */
-    public CompletableFuture<Backlog.Page> batchesAfter(BatchPosition after, int maxBytes) {
+    public CompletableFuture<RetainedBatches.Page> batchesAfter(BatchPosition after, int maxBytes) {
       return limit
           .on(readingBatches.call(node, new ReadBatches(handle, after, maxBytes), TIMEOUT))
           .thenApply(page -> requireContinues(after, page));
     }
 
-    private Backlog.Page requireContinues(BatchPosition after, Backlog.Page page) {
+    private RetainedBatches.Page requireContinues(BatchPosition after, RetainedBatches.Page page) {
       if (after.after(page.batches()).digest() != page.digest()) {
         close();
         throw new IllegalStateException(

@@ -97,7 +97,7 @@ final class BatchPipeline<W> {
   }
 
   /** Adds a write, which is committed with the last of its steps. */
-  void add(W write, List<Mutations> steps, Mutations.Stamp offsets) {
+  void add(W write, List<Mutations> steps, Mutations.WriteMarker offsets) {
     for (var i = 0; i < steps.size() - 1; i++) {
       // Reading a step from the list encodes it, so that waits until its batch is proposed.
       var index = i;
@@ -106,7 +106,7 @@ final class BatchPipeline<W> {
     }
     addStep(steps.get(steps.size() - 1));
     unsent.getLast().writes.add(write);
-    unsent.getLast().mutations.stamp(offsets);
+    unsent.getLast().mutations.writeMarker(offsets);
     unsent.getLast().lastOffset = offsets.last();
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.store.EventRequest.Watch;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -63,7 +63,7 @@ public final class EventWriter {
     submit(
         List.of(
             new WriterRequest(
-                Sender.LOCAL, end, (read, failure) -> callback.accept(failure == null))));
+                RequestSender.LOCAL, end, (read, failure) -> callback.accept(failure == null))));
   }
 
   /** Whether a local peer takes itself for the leader. */

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
-import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.pekko.MailboxLookup;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
@@ -112,7 +112,7 @@ public final class EventWriters {
 
   private synchronized EventWriter spawn(int number) {
     if (!writers.containsKey(number)) {
-      var name = Mailboxes.nameInGroup("raft-writer", PlacementTable.groupName(number));
+      var name = MailboxLookup.nameInGroup("raft-writer", PlacementTable.groupName(number));
       var actor = system.systemActorOf(WriterActor.create(setup), name, RaftDispatchers.PEERS);
       var next = new TreeMap<>(writers);
       next.put(number, new EventWriter(actor));

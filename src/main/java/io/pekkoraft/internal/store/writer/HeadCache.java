@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.writer;
 
-import io.pekkoraft.internal.store.schema.Head;
+import io.pekkoraft.internal.store.schema.EntityHead;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +17,8 @@ final class HeadCache {
   private final long maxBytes;
 
   /** The least recently used first. */
-  private final Map<String, Head> heads = new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+  private final Map<String, EntityHead> heads =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   private long bytes;
 
@@ -25,11 +26,11 @@ final class HeadCache {
     this.maxBytes = maxBytes;
   }
 
-  Optional<Head> get(String persistenceId) {
+  Optional<EntityHead> get(String persistenceId) {
     return Optional.ofNullable(heads.get(persistenceId));
   }
 
-  void put(String persistenceId, Head head) {
+  void put(String persistenceId, EntityHead head) {
     if (heads.put(persistenceId, head) == null) {
       bytes += bytesOf(persistenceId);
     }

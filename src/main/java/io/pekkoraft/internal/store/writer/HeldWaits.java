@@ -35,9 +35,9 @@ import java.util.function.LongSupplier;
  * <p>It also holds the {@link WatchWaits} of the instances, and answers them when a reader arrives.
  */
 final class HeldWaits {
-  private record Instance(long generation, String key) {
+  private record Instance(long buildNumber, String key) {
     static Instance of(InstanceOffset offset) {
-      return new Instance(offset.generation(), offset.instance());
+      return new Instance(offset.buildNumber(), offset.instance());
     }
   }
 
@@ -191,7 +191,7 @@ final class HeldWaits {
       jobs.end(job, true, null);
     } else {
       projection(watch.name()).watches.add(job);
-      startTimer(job, Watches.MAX_HOLD);
+      startTimer(job, PendingWatches.MAX_HOLD);
     }
   }
 

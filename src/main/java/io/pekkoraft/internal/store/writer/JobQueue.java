@@ -6,7 +6,7 @@ import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.EventRequest.WaitingRead;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SweepRequests.Swept;
 import io.pekkoraft.internal.store.Workload;
@@ -115,7 +115,7 @@ final class JobQueue {
 
   /** Unlike {@link #offer}, it passes a full queue, which must not stop the sweeps. */
   void addOwn(Sweep request, Runnable onEnd) {
-    add(new WriterRequest(Sender.LOCAL, request, (result, failure) -> onEnd.run()));
+    add(new WriterRequest(RequestSender.LOCAL, request, (result, failure) -> onEnd.run()));
   }
 
   /**
@@ -129,7 +129,7 @@ final class JobQueue {
               afterSweep
                   .remove(id)
                   .forEach(failure == null ? this::repeat : it -> end(it, null, failure));
-      add(new WriterRequest(Sender.LOCAL, new Sweep(id), onEnd));
+      add(new WriterRequest(RequestSender.LOCAL, new Sweep(id), onEnd));
     }
     read.holder = afterSweep;
     afterSweep.get(id).add(read);

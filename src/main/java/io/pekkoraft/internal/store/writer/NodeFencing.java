@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.cluster.placement.plan.Eviction;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.schema.FencedNodes;
 import java.util.List;
 
@@ -43,7 +43,7 @@ final class NodeFencing {
   void learn(List<Eviction> evictions) {
     if (evictions != knownEvictions) {
       knownEvictions = evictions;
-      ensureFenced(Sender.uidsOf(evictions));
+      ensureFenced(RequestSender.uidsOf(evictions));
     }
   }
 
@@ -61,12 +61,12 @@ final class NodeFencing {
     return pipeline.lastCommitted() >= fencingBatch;
   }
 
-  boolean isFenced(Sender sender) {
+  boolean isFenced(RequestSender sender) {
     return fenced.containsAll(List.of(sender.uid()));
   }
 
   /** See {@link FencedNodes#requireAbsent}. */
-  void requireNotFenced(Sender sender) {
+  void requireNotFenced(RequestSender sender) {
     fenced.requireAbsent(sender);
   }
 }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.store.writer;
 import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.store.Workload;
 import io.pekkoraft.internal.store.replica.Fence;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** A peer's actor and its part of the node's store. */
 final class PeerReplica implements LocalReplica {
   private final PeerRegistry registry;
-  private final Ask ask;
+  private final LocalAsk ask;
   private final ReplicaStore store;
   private final String group;
   private final PeerId peer;
@@ -34,7 +34,7 @@ final class PeerReplica implements LocalReplica {
 
   PeerReplica(ActorSystem<?> system, String group, PeerId peer, Duration timeout) {
     this.registry = PeerRegistry.get(system);
-    this.ask = Ask.in(system);
+    this.ask = LocalAsk.in(system);
     this.store = NodeStore.get(system).replica(group, peer);
 
     this.group = group;

@@ -27,7 +27,7 @@ final class ReadConfirmations {
   private final WriterMailbox mailbox;
   private final JobQueue jobs;
   private final Consumer<WriterRequest> decide;
-  private final Stage<Reply> unconfirmed = new Stage<>(Stage.MIN_IN_FLIGHT);
+  private final BatchingStage<Reply> unconfirmed = new BatchingStage<>(BatchingStage.MIN_IN_FLIGHT);
 
   /** Has a result or a refusal, or neither if the request is decided after its confirmation. */
   record Reply(WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}

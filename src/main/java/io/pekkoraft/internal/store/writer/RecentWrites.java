@@ -2,7 +2,7 @@ package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.Offsets;
-import io.pekkoraft.internal.store.schema.Topic;
+import io.pekkoraft.internal.store.schema.FeedTopic;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashSet;
@@ -60,7 +60,7 @@ final class RecentWrites {
   void add(IdRequest<?> write, long offset) {
     lastOffset = offset;
     if (offset > rememberedAfter) {
-      Topic.forEachOf(
+      FeedTopic.forEachOf(
           write,
           topic -> {
             changes.addFirst(new Change(offset, topic.hash()));

@@ -8,8 +8,8 @@ import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SweepRequests.Held;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
 import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
-import io.pekkoraft.internal.store.schema.Decision;
-import io.pekkoraft.internal.store.schema.Head;
+import io.pekkoraft.internal.store.schema.EntityHead;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import io.pekkoraft.internal.store.schema.RequestRules;
 import io.pekkoraft.internal.store.writer.WriterMessage.StoreRead;
 import java.util.Optional;
@@ -18,17 +18,17 @@ import java.util.function.Consumer;
 
 /**
  * Applies the {@link RequestRules} to the requests of a {@link WriterSession}, without blocking its
- * actor. Most appends need only the {@link Head} of their persistence id, which holds its sequence
- * numbers. If that is cached, the request is decided at once. Otherwise a reader thread decides it
- * on the stored data, and the decision returns as a message.
+ * actor. Most appends need only the {@link EntityHead} of their persistence id, which holds its
+ * sequence numbers. If that is cached, the request is decided at once. Otherwise a reader thread
+ * decides it on the stored data, and the decision returns as a message.
  */
 final class RequestDecider implements RequestHandler.OfWriterRead {
   private final HeadCache heads;
   private final StoreReads reads;
-  private final Watches watches;
+  private final PendingWatches watches;
   private final HeldWaits waits;
   private final Sweeper sweeper;
-  private final BiConsumer<WriterRequest, Decision<?>> onDecided;
+  private final BiConsumer<WriterRequest, RequestDecision<?>> onDecided;
 
   /**
    * @param onDecided is called in the actor, once for each request that is not drained
@@ -36,10 +36,10 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   RequestDecider(
       HeadCache heads,
       StoreReads reads,
-      Watches watches,
+      PendingWatches watches,
       HeldWaits waits,
       Sweeper sweeper,
-      BiConsumer<WriterRequest, Decision<?>> onDecided) {
+      BiConsumer<WriterRequest, RequestDecision<?>> onDecided) {
     this.heads = heads;
     this.reads = reads;
     this.watches = watches;
@@ -53,7 +53,7 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
         .ifPresentOrElse(decision -> onDecided.accept(job, decision), () -> reads.add(job));
   }
 
-  private Optional<Decision<?>> decideFromMemory(WriterRequest job) {
+  private Optional<RequestDecision<?>> decideFromMemory(WriterRequest job) {
     if (job.request instanceof WriterRead<?> read) {
       return Optional.of(change -> read.answerBy(this));
     }
@@ -97,7 +97,7 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   }
 
   /** Caches the head that a request has read or written, if any. It must be committed. */
-  void cacheHead(WriterRequest job, Optional<Head> head) {
+  void cacheHead(WriterRequest job, Optional<EntityHead> head) {
     head.ifPresent(present -> heads.put(job.persistenceId(), present));
   }
 

@@ -28,7 +28,7 @@ final class StoreReads {
   private final WriterSession session;
   private final ProjectionDecider projections;
   private final boolean isOnlyGroup;
-  private final Map<Workload, Stage<WriterRequest>> stages;
+  private final Map<Workload, BatchingStage<WriterRequest>> stages;
 
   StoreReads(
       WriterSetup setup, LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
@@ -40,9 +40,9 @@ final class StoreReads {
     this.stages =
         Workload.each(
             workload ->
-                new Stage<>(
+                new BatchingStage<>(
                     Math.max(
-                        Stage.MIN_IN_FLIGHT,
+                        BatchingStage.MIN_IN_FLIGHT,
                         workload.readerThreads(setup.cores()) / setup.groups())));
   }
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.writer;
 
-import io.pekkoraft.internal.store.Holds;
+import io.pekkoraft.internal.store.DeletionHolds;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -20,7 +20,8 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
 
   /** Reads which events the projections of all groups still need. */
   public interface Survey {
-    void read(boolean mayBeStale, BiConsumer<@Nullable Holds, @Nullable Throwable> callback);
+    void read(
+        boolean mayBeStale, BiConsumer<@Nullable DeletionHolds, @Nullable Throwable> callback);
   }
 
   /** It grows with what a round has read in vain, so that a long wait costs little. */

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.writer;
 
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.SweepRequests.Held;
 import io.pekkoraft.internal.store.SweepRequests.Holder;
@@ -55,7 +55,7 @@ final class Sweeper {
   /** The offset of the last write that has left deleted events with keys. */
   private long lastDeletion;
 
-  /** See {@link Holds#knownTo}. */
+  /** See {@link DeletionHolds#knownTo}. */
   private long knownTo;
 
   /** The deletions up to this offset are awaited by an erasure. */
@@ -74,7 +74,7 @@ final class Sweeper {
     final long beganAt = lastDeletion;
     final long forced = forcedTo;
     final Map<String, Holder> holders = new TreeMap<>();
-    Holds holds = Holds.UNKNOWN;
+    DeletionHolds holds = DeletionHolds.UNKNOWN;
     long oldestDeletion = Long.MAX_VALUE;
     long keptIds;
     int openSweeps;
@@ -140,12 +140,12 @@ final class Sweeper {
   /**
    * @param holds empty if a group has not answered. Deletions expire all the same
    */
-  void onProjectionsRead(Optional<Holds> holds) {
+  void onProjectionsRead(Optional<DeletionHolds> holds) {
     if (holds.isPresent()) {
       knownTo = round.beganAt;
       round.holds = holds.get().within(knownTo, expiredTo());
     } else {
-      round.holds = Holds.UNKNOWN.within(0, expiredTo());
+      round.holds = DeletionHolds.UNKNOWN.within(0, expiredTo());
     }
     readPage("");
   }

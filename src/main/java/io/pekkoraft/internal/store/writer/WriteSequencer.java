@@ -5,7 +5,7 @@ import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.schema.Head;
+import io.pekkoraft.internal.store.schema.EntityHead;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
 import io.pekkoraft.internal.store.schema.OffsetGaps;
 import io.pekkoraft.internal.store.schema.TimeMark;
@@ -64,7 +64,7 @@ final class WriteSequencer {
   record PendingWrite(
       WriterRequest job,
       Object result,
-      Optional<Head> head,
+      Optional<EntityHead> head,
       MutationBuilder.FollowUp followUp,
       long lastOffset) {}
 
@@ -135,7 +135,8 @@ final class WriteSequencer {
       timeMark = Optional.of(mark);
     }
     watermark.assigned(floor, write.lastOffset());
-    pipeline.add(write, steps, new Mutations.Stamp(first, write.lastOffset(), time.reading()));
+    pipeline.add(
+        write, steps, new Mutations.WriteMarker(first, write.lastOffset(), time.reading()));
   }
 
   /** Adds a step of bookkeeping, which needs no offset, and returns the number of its batch. */

@@ -246,7 +246,8 @@ final class WriterActor {
   private Behavior<WriterMessage> claim() {
     var claim = ++lastClaim;
     replica()
-        .propose(new ReplicaCommand.Claim(), stepOf(claim, fence -> new Claimed(claim, fence)));
+        .propose(
+            new ReplicaCommand.BeginEpoch(), stepOf(claim, fence -> new Claimed(claim, fence)));
     return claiming(claim);
   }
 

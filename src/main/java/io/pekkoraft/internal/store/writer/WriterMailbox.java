@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.writer;
 
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.time.Duration;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -15,7 +15,9 @@ record WriterMailbox(ActorRef<WriterMessage> self, TimerScheduler<WriterMessage>
       Function<T, WriterMessage> onSuccess, Function<Throwable, WriterMessage> onFailure) {
     return (result, failure) ->
         self.tell(
-            failure == null ? onSuccess.apply(result) : onFailure.apply(Causes.unwrapped(failure)));
+            failure == null
+                ? onSuccess.apply(result)
+                : onFailure.apply(ExceptionCauses.unwrapped(failure)));
   }
 
   /** Replaces a scheduled message of the same class. */

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.writer;
 
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.GroupProgress;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.schema.HeldEvents;
 import io.pekkoraft.internal.store.schema.RequestRules.Decided;
@@ -97,7 +97,7 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   /**
    * @param holds empty if a group has not answered
    */
-  record ProjectionsRead(Sweeper sweeper, Optional<Holds> holds) implements WriterMessage {}
+  record ProjectionsRead(Sweeper sweeper, Optional<DeletionHolds> holds) implements WriterMessage {}
 
   record HeldFound(Sweeper sweeper, List<HeldEvents.Found> page) implements WriterMessage {}
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.store.EventRequest;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.Workload;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.time.Duration;
@@ -15,7 +15,7 @@ public final class WriterRequest {
   /** An estimate of the memory that a request needs besides its payloads. */
   private static final int OVERHEAD_BYTES = 256;
 
-  final Sender sender;
+  final RequestSender sender;
 
   /** Only {@link HeldWaits} replaces it, by a request of the same kind. */
   EventRequest<?> request;
@@ -47,7 +47,7 @@ public final class WriterRequest {
    *     have taken effect after {@code OutcomeUnknown}, and has not after any other failure
    */
   public <R> WriterRequest(
-      Sender sender,
+      RequestSender sender,
       EventRequest<R> request,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     this(sender, request, bytes -> {}, callback);
@@ -58,7 +58,7 @@ public final class WriterRequest {
    */
   @SuppressWarnings("unchecked") // The rules give each request a result of its type.
   public <R> WriterRequest(
-      Sender sender,
+      RequestSender sender,
       EventRequest<R> request,
       LongConsumer reservation,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {

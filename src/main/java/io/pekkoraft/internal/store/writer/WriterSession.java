@@ -20,10 +20,10 @@ import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReplicaCommand;
-import io.pekkoraft.internal.store.schema.Decision;
-import io.pekkoraft.internal.store.schema.Head;
+import io.pekkoraft.internal.store.schema.EntityHead;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
 import io.pekkoraft.internal.store.schema.OffsetGaps;
+import io.pekkoraft.internal.store.schema.RequestDecision;
 import io.pekkoraft.internal.store.schema.WriterHandover;
 import io.pekkoraft.internal.store.writer.WriteSequencer.PendingWrite;
 import io.pekkoraft.internal.store.writer.WriterMessage.BatchAnswered;
@@ -87,7 +87,7 @@ final class WriterSession {
   private final BatchPipeline<PendingWrite> pipeline;
   private final ReadConfirmations confirmations;
   private final Watermark watermark;
-  private final Watches watches;
+  private final PendingWatches watches;
   private final HeldWaits waits;
 
   private final Sweeper sweeper;
@@ -121,13 +121,14 @@ final class WriterSession {
     this.sequencer = new WriteSequencer(setup, handover, pipeline, snapshots, watermark);
     this.fencing = new NodeFencing(handover.fenced(), sequencer, snapshots, pipeline);
     var groups = setup.groups();
-    Runnable startTimer = () -> mailbox.schedule(Watches.MAX_HOLD, new WatchesDue(this));
+    Runnable startTimer = () -> mailbox.schedule(PendingWatches.MAX_HOLD, new WatchesDue(this));
     var heads = new HeadCache(setup.headCacheBytes() / groups);
     var reads = new StoreReads(setup, replica, mailbox, this);
     this.confirmations = new ReadConfirmations(this, replica, mailbox, jobs, reads::add);
     this.waits = new HeldWaits(this, mailbox, jobs, setup.clock().time()::nanoTime, reads::add);
     this.watches =
-        new Watches(startTimer, groups, jobs, watermark, pipeline::lastCommitted, reads::readPages);
+        new PendingWatches(
+            startTimer, groups, jobs, watermark, pipeline::lastCommitted, reads::readPages);
 
     this.sweeper = new Sweeper(this, setup, replica, mailbox, jobs, pipeline::lastCommitted);
     this.decider = new RequestDecider(heads, reads, watches, waits, sweeper, this::execute);
@@ -207,9 +208,9 @@ final class WriterSession {
   }
 
   /**
-   * Whether a job is the long poll of a live query, and may wait here. {@link Watches} answers it
-   * without any check. So it goes the ordinary way, and fails there, if its node is evicted, or if
-   * the local peer has stopped: such a peer does not report that it no longer leads.
+   * Whether a job is the long poll of a live query, and may wait here. {@link PendingWatches}
+   * answers it without any check. So it goes the ordinary way, and fails there, if its node is
+   * evicted, or if the local peer has stopped: such a peer does not report that it no longer leads.
    */
   private boolean mayWaitForWrites(WriterRequest job) {
     return job.request.waits() && replica.isRunning() && !fencing.isFenced(job.sender);
@@ -232,7 +233,7 @@ final class WriterSession {
   }
 
   /** Carries out the decision about a job, which amounts to a refusal, an answer or a write. */
-  private void execute(WriterRequest job, Decision<?> decision) {
+  private void execute(WriterRequest job, RequestDecision<?> decision) {
     var draft = sequencer.draft(job);
     Object result;
     List<Mutations> steps;
@@ -357,7 +358,7 @@ final class WriterSession {
     } else {
       watches.committed((IdRequest<?>) job.request, write.lastOffset());
     }
-    if (!job.request.addsData() && write.head().filter(Head::hasUnswept).isPresent()) {
+    if (!job.request.addsData() && write.head().filter(EntityHead::hasUnswept).isPresent()) {
       sweeper.heldBackAt(write.lastOffset());
     }
     if (write.followUp().repeats()) {

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.migration.cassandra;
 
 import io.pekkoraft.internal.store.EventRecord;
-import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.EntityItem;
+import io.pekkoraft.tool.migration.SourceFindings;
 import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.Duplicates;
 import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.TagOnly;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class CassandraHistory {
 
   private final String id;
   private final CassandraDecisions decisions;
-  private final Findings findings;
+  private final SourceFindings findings;
   private final CassandraTimeline timeline;
 
   private long deletedTo;
@@ -70,7 +70,10 @@ final class CassandraHistory {
   private boolean hasBegun;
 
   CassandraHistory(
-      String id, CassandraDecisions decisions, Findings findings, CassandraTimeline timeline) {
+      String id,
+      CassandraDecisions decisions,
+      SourceFindings findings,
+      CassandraTimeline timeline) {
     this.id = id;
     this.decisions = decisions;
     this.findings = findings;
@@ -186,12 +189,12 @@ final class CassandraHistory {
     } else {
       position = row.time();
     }
-    timeline.add(position, id, new Item.Event(event.withTags(tags)), notInView);
+    timeline.add(position, id, new EntityItem.Event(event.withTags(tags)), notInView);
   }
 
   private void beginAfter(long deleted) {
     if (!hasBegun && deleted > 0) {
-      timeline.add(position, id, new Item.Deletion(deleted), Set.of());
+      timeline.add(position, id, new EntityItem.Deletion(deleted), Set.of());
     }
     hasBegun = true;
   }

@@ -3,11 +3,11 @@ package io.pekkoraft.tool.migration.cassandra;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.tool.migration.DiskTables;
-import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Item;
-import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.RowSource;
 import io.pekkoraft.tool.migration.ScanContext;
+import io.pekkoraft.tool.migration.SourceFindings;
+import io.pekkoraft.tool.migration.SourceRow;
 import io.pekkoraft.tool.migration.cassandra.CassandraTables.Table;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -67,7 +67,7 @@ public final class CassandraSource implements RowSource {
    * a tag row's event is seen, a missing event's deletion, and a deletion's snapshot.
    */
   @Override
-  public void read(ScanContext scan, Consumer<Row> rows) {
+  public void read(ScanContext scan, Consumer<SourceRow> rows) {
     var byEntity = scan.table("by-entity");
     readEvents(Table.TAG_VIEWS, byEntity, scan.findings());
     readEvents(Table.MESSAGES, byEntity, scan.findings());
@@ -85,7 +85,7 @@ public final class CassandraSource implements RowSource {
     continuations.addAll(timeline.end(decisions.dropsUnprojected(), rows));
   }
 
-  private void readEvents(Table table, DiskTables.Table byEntity, Findings findings) {
+  private void readEvents(Table table, DiskTables.Table byEntity, SourceFindings findings) {
     tables.scan(
         table,
         row -> {
@@ -105,7 +105,8 @@ public final class CassandraSource implements RowSource {
         });
   }
 
-  private void readSnapshots(DiskTables.Table byEntity, Findings findings, Consumer<Row> rows) {
+  private void readSnapshots(
+      DiskTables.Table byEntity, SourceFindings findings, Consumer<SourceRow> rows) {
     tables.scan(
         Table.SNAPSHOTS,
         row -> {
@@ -113,7 +114,7 @@ public final class CassandraSource implements RowSource {
           var number = row.getLong("sequence_nr");
           byEntity.put(DiskTables.key(id, SNAPSHOT, number), new byte[0]);
           try {
-            rows.accept(new Row(id, new Item.Snapshot(CassandraRows.snapshot(row)), 0));
+            rows.accept(new SourceRow(id, new EntityItem.Snapshot(CassandraRows.snapshot(row)), 0));
           } catch (IOException e) {
             findings.obstacle(UNREADABLE, "Snapshot " + number + " of " + id);
           }
@@ -137,7 +138,7 @@ public final class CassandraSource implements RowSource {
   }
 
   private void joinHistories(
-      DiskTables.Table byEntity, Findings findings, CassandraTimeline timeline) {
+      DiskTables.Table byEntity, SourceFindings findings, CassandraTimeline timeline) {
     var history = new CassandraHistory("", decisions, findings, timeline);
     for (var entries = byEntity.entries().iterator(); entries.hasNext(); ) {
       var entry = entries.next();

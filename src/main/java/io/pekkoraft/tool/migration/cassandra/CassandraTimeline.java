@@ -3,9 +3,9 @@ package io.pekkoraft.tool.migration.cassandra;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.tool.migration.DiskTables;
-import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Item;
-import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.EntityItem;
+import io.pekkoraft.tool.migration.SourceFindings;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -35,7 +35,7 @@ final class CassandraTimeline {
     long beforeFirstMissing = Long.MAX_VALUE;
   }
 
-  private final Findings findings;
+  private final SourceFindings findings;
   private final DiskTables.Table sorted;
   private final Map<String, TimeUuid> projections;
   private final Map<String, Long> translated = new TreeMap<>();
@@ -51,7 +51,8 @@ final class CassandraTimeline {
    * @param sorted an empty table
    * @param projections the stored offsets by NAME/KEY
    */
-  CassandraTimeline(DiskTables.Table sorted, Findings findings, Map<String, TimeUuid> projections) {
+  CassandraTimeline(
+      DiskTables.Table sorted, SourceFindings findings, Map<String, TimeUuid> projections) {
     this.findings = findings;
     this.sorted = sorted;
     this.projections = projections;
@@ -59,11 +60,11 @@ final class CassandraTimeline {
   }
 
   /** Items of the same time keep the order of the calls. */
-  void add(TimeUuid time, String id, Item item, Set<String> tagsNotInView) {
+  void add(TimeUuid time, String id, EntityItem item, Set<String> tagsNotInView) {
     var value = new RecordOutput().text(id).list(tagsNotInView, RecordOutput::text);
     item.write(value);
     put(time, value);
-    if (item instanceof Item.Event event) {
+    if (item instanceof EntityItem.Event event) {
       event.value().tags().forEach(tag -> update(tag, feed -> feed.exists = true));
     }
   }
@@ -81,7 +82,7 @@ final class CassandraTimeline {
   }
 
   /** Passes on all items with their offsets, and returns a line for each projection. */
-  List<String> end(boolean dropsUnprojected, Consumer<Row> rows) {
+  List<String> end(boolean dropsUnprojected, Consumer<SourceRow> rows) {
     // A projection is an entry with only a name, behind the event that it has processed last.
     projections.forEach((name, time) -> put(time, new RecordOutput().text(name)));
     sorted.entries().forEach(entry -> assignOffset(entry, rows));
@@ -102,7 +103,7 @@ final class CassandraTimeline {
     return lines;
   }
 
-  private void assignOffset(DiskTables.Entry entry, Consumer<Row> rows) {
+  private void assignOffset(DiskTables.Entry entry, Consumer<SourceRow> rows) {
     var value = new RecordInput(entry.value());
     var name = value.text();
     if (!value.hasMore()) {
@@ -115,7 +116,7 @@ final class CassandraTimeline {
     var time =
         new TimeUuid(DiskTables.numberOf(entry.key(), 0), DiskTables.numberOf(entry.key(), 1));
     offset = time.offsetAfter(offset);
-    rows.accept(new Row(name, Item.read(value), offset));
+    rows.accept(new SourceRow(name, EntityItem.read(value), offset));
   }
 
   private void put(TimeUuid time, RecordOutput value) {

@@ -1,18 +1,18 @@
 package io.pekkoraft.tool.migration.file;
 
 import io.pekkoraft.internal.core.common.util.Namespace;
-import io.pekkoraft.internal.recovery.export.Line;
-import io.pekkoraft.internal.recovery.export.Origin;
+import io.pekkoraft.internal.recovery.export.ExportLine;
+import io.pekkoraft.internal.recovery.export.LineOrigin;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
-import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Item;
-import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.ScanContext;
+import io.pekkoraft.tool.migration.SourceFindings;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -32,13 +32,13 @@ final class EntityLines {
       "No snapshot in the file includes the deleted events of these ids, so they recover without"
           + " them. If they had one, add it and import again.";
 
-  private final Line.Header header;
+  private final ExportLine.Header header;
   private final OffsetAssignment offsets;
 
   private final MissingHistory missing;
   private final DiskTables.Table histories;
   private final DiskTables.Table withSnapshot;
-  private final Findings findings;
+  private final SourceFindings findings;
   private Optional<String> firstEdited = Optional.empty();
 
   /**
@@ -49,11 +49,21 @@ final class EntityLines {
    * @param reached the number of its last event
    */
   private record History(
-      String exportedId, long line, Item.Head head, long highest, long listedAt, long reached) {
+      String exportedId,
+      long line,
+      EntityItem.Head head,
+      long highest,
+      long listedAt,
+      long reached) {
     static History decode(byte[] value) {
       var in = new RecordInput(value);
       return new History(
-          in.text(), in.number(), (Item.Head) Item.read(in), in.number(), in.number(), in.number());
+          in.text(),
+          in.number(),
+          (EntityItem.Head) EntityItem.read(in),
+          in.number(),
+          in.number(),
+          in.number());
     }
 
     byte[] encode() {
@@ -61,7 +71,7 @@ final class EntityLines {
       return out.number(highest).number(listedAt).number(reached).toArray();
     }
 
-    History with(Line.Event event) {
+    History with(ExportLine.Event event) {
       return new History(
           exportedId,
           line,
@@ -73,7 +83,10 @@ final class EntityLines {
   }
 
   EntityLines(
-      Line.Header header, OffsetAssignment offsets, MissingHistory missing, ScanContext scan) {
+      ExportLine.Header header,
+      OffsetAssignment offsets,
+      MissingHistory missing,
+      ScanContext scan) {
 
     this.header = header;
     this.offsets = offsets;
@@ -84,7 +97,7 @@ final class EntityLines {
     this.findings = scan.findings();
   }
 
-  void add(Line.Entity line, long number) {
+  void add(ExportLine.Entity line, long number) {
     var id = qualified(line.namespace(), line.id());
     CopyFailures.require(
         histories.get(DiskTables.key(id)).isEmpty(),
@@ -95,13 +108,13 @@ final class EntityLines {
     CopyFailures.require(
         0 <= line.erasedAt() && line.erasedAt() <= line.deletedTo(),
         "`erasedAt` must be between 0 and `deletedTo`.");
-    var head = new Item.Head(line.deletedTo(), line.erasedAt(), !line.deleted());
-    var exportedId = line.origin().map(Origin::persistenceId).orElse(id);
+    var head = new EntityItem.Head(line.deletedTo(), line.erasedAt(), !line.deleted());
+    var exportedId = line.origin().map(LineOrigin::persistenceId).orElse(id);
     var history =
         new History(
             exportedId, number, head, line.highestSequenceNr(), line.offset(), line.deletedTo());
     histories.put(DiskTables.key(id), history.encode());
-    var now = new Origin(id, List.of());
+    var now = new LineOrigin(id, List.of());
     noteEdit(id, !exportedId.equals(id));
     if (line.deletedTo() > 0) {
       line.origin()
@@ -121,7 +134,7 @@ final class EntityLines {
     }
   }
 
-  void add(Line.Event line) {
+  void add(ExportLine.Event line) {
     var id = qualified(line.namespace(), line.id());
     var history = historyOf(id, line.origin());
     CopyFailures.require(
@@ -146,14 +159,14 @@ final class EntityLines {
             line.adapterManifest(),
             line.metadata().map(LinePayloads::of),
             Set.copyOf(line.tags()));
-    offsets.add(new Row(id, new Item.Event(event), line.offset()), history.exportedId);
+    offsets.add(new SourceRow(id, new EntityItem.Event(event), line.offset()), history.exportedId);
     var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream());
-    var now = new Origin(id, line.tags());
+    var now = new LineOrigin(id, line.tags());
     noteEdit(id, isEdited(line.origin(), now, line.offset(), values));
     line.origin().ifPresent(origin -> missing.inheritMarks(origin, now));
   }
 
-  void add(Line.Snapshot line) {
+  void add(ExportLine.Snapshot line) {
     var id = qualified(line.namespace(), line.id());
     var history = historyOf(id, line.origin());
     CopyFailures.require(
@@ -165,13 +178,13 @@ final class EntityLines {
             millis(line.timestamp()),
             LinePayloads.of(line.payload()),
             line.metadata().map(LinePayloads::of));
-    offsets.add(new Row(id, new Item.Snapshot(snapshot), 0), history.exportedId);
+    offsets.add(new SourceRow(id, new EntityItem.Snapshot(snapshot), 0), history.exportedId);
     if (line.sequenceNr() >= history.head.deletedTo()) {
       withSnapshot.put(DiskTables.key(id), new byte[0]);
     }
   }
 
-  void add(Line.State line) {
+  void add(ExportLine.State line) {
     var id = qualified(line.namespace(), line.id());
     var history = historyOf(id, line.origin());
     CopyFailures.require(
@@ -181,22 +194,26 @@ final class EntityLines {
         "A state needs a revision from 1, at most one tag, and a payload unless it is deleted.");
     var tag = String.join("", line.tags());
     var time = millis(line.timestamp());
-    Item state =
+    EntityItem state =
         line.deleted()
-            ? new Item.DeletedState(line.revision(), time, tag)
-            : new Item.State(line.revision(), time, LinePayloads.of(line.payload().get()), tag);
-    offsets.add(new Row(id, state, line.offset()), history.exportedId);
+            ? new EntityItem.DeletedState(line.revision(), time, tag)
+            : new EntityItem.State(
+                line.revision(), time, LinePayloads.of(line.payload().get()), tag);
+    offsets.add(new SourceRow(id, state, line.offset()), history.exportedId);
     noteEdit(
         id,
         isEdited(
-            line.origin(), new Origin(id, line.tags()), line.offset(), line.payload().stream()));
+            line.origin(),
+            new LineOrigin(id, line.tags()),
+            line.offset(),
+            line.payload().stream()));
   }
 
   /**
    * Whether an exported line has another id, tag, content or place, or a new one lies among them.
    */
   private boolean isEdited(
-      Optional<Origin> origin, Origin now, long offset, Stream<Line.Value> values) {
+      Optional<LineOrigin> origin, LineOrigin now, long offset, Stream<ExportLine.Value> values) {
     return origin.isPresent()
         ? !origin.get().equals(now) || offset == 0 || values.anyMatch(LinePayloads::isEdited)
         : offset != 0 && header.offset() != 0;
@@ -207,12 +224,12 @@ final class EntityLines {
     return Namespace.named(namespace).qualify(id);
   }
 
-  private History historyOf(String id, Optional<Origin> origin) {
+  private History historyOf(String id, Optional<LineOrigin> origin) {
     var history =
         histories
             .get(DiskTables.key(id))
             .map(History::decode)
-            .orElseGet(() -> new History(id, 0, Item.Head.PLAIN, 0, 0, 0));
+            .orElseGet(() -> new History(id, 0, EntityItem.Head.PLAIN, 0, 0, 0));
     CopyFailures.require(
         origin.isEmpty()
             || history.line != 0 && history.exportedId.equals(origin.get().persistenceId()),
@@ -258,8 +275,10 @@ final class EntityLines {
       findings.difference(WITHOUT_SNAPSHOT, id);
     }
     // Most heads follow from their events, which spares a write.
-    if (!history.head.equals(Item.Head.PLAIN) || history.highest == 0 || history.listedAt != 0) {
-      offsets.add(new Row(id, history.head, history.listedAt), history.exportedId);
+    if (!history.head.equals(EntityItem.Head.PLAIN)
+        || history.highest == 0
+        || history.listedAt != 0) {
+      offsets.add(new SourceRow(id, history.head, history.listedAt), history.exportedId);
     }
   }
 }

@@ -11,9 +11,9 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.recovery.export.LineJson;
 import io.pekkoraft.internal.store.SizeLimit;
 import java.io.IOException;
@@ -62,17 +62,17 @@ final class ExportFile {
   }
 
   /** Passes on the header and the lines before the end, each with its number. */
-  static void read(Path file, ObjLongConsumer<Line> consumer) {
+  static void read(Path file, ObjLongConsumer<ExportLine> consumer) {
     try (var in = JSON.createParser(file.toFile())) {
       for (var count = -1L; ; count++) {
         require(in.nextToken() != null, in, "The file is cut: it lacks the line of type `end`.");
         var number = in.currentTokenLocation().getLineNr();
         var line = parse(in, number);
         require(
-            line instanceof Line.Header == count < 0,
+            line instanceof ExportLine.Header == count < 0,
             in,
             "The first line, and no other, must have the type `header`.");
-        if (line instanceof Line.End end) {
+        if (line instanceof ExportLine.End end) {
           require(
               end.count() == count,
               in,
@@ -93,10 +93,10 @@ final class ExportFile {
     }
   }
 
-  private static Line parse(JsonParser in, long number) throws IOException {
+  private static ExportLine parse(JsonParser in, long number) throws IOException {
     require(in.isExpectedStartObjectToken(), in, "Each line must be a JSON object.");
     try {
-      return JSON.readValue(in, Line.class);
+      return JSON.readValue(in, ExportLine.class);
     } catch (JsonProcessingException e) {
       throw fault(number, "It is cut or malformed. " + e.getOriginalMessage());
     }
@@ -107,7 +107,7 @@ final class ExportFile {
     try {
       check.run();
     } catch (RuntimeException e) {
-      throw fault(number, Causes.reasonOf(e));
+      throw fault(number, ExceptionCauses.reasonOf(e));
     }
   }
 

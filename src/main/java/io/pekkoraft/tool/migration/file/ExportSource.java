@@ -1,15 +1,15 @@
 package io.pekkoraft.tool.migration.file;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
-import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.RaftStorage;
-import io.pekkoraft.tool.migration.Row;
 import io.pekkoraft.tool.migration.RowSource;
 import io.pekkoraft.tool.migration.ScanContext;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public final class ExportSource implements RowSource {
   private final Map<String, ProjectionLines> projections = new TreeMap<>();
 
   // The header sets these.
-  private Line.Header header;
+  private ExportLine.Header header;
   private MissingHistory missing;
 
   private OffsetAssignment offsets;
@@ -77,7 +77,7 @@ public final class ExportSource implements RowSource {
   }
 
   @Override
-  public void read(ScanContext scan, Consumer<Row> rows) {
+  public void read(ScanContext scan, Consumer<SourceRow> rows) {
     ExportFile.read(file, (line, number) -> add(line, number, scan, rows));
     entities.finish();
     lastOffset = offsets.finish();
@@ -93,40 +93,41 @@ public final class ExportSource implements RowSource {
             });
   }
 
-  private void add(Line line, long number, ScanContext scan, Consumer<Row> rows) {
-    if (line instanceof Line.Header first) {
+  private void add(ExportLine line, long number, ScanContext scan, Consumer<SourceRow> rows) {
+    if (line instanceof ExportLine.Header first) {
       begin(first, scan, rows);
-    } else if (line instanceof Line.Entity entity) {
+    } else if (line instanceof ExportLine.Entity entity) {
       entities.add(entity, number);
-    } else if (line instanceof Line.Event event) {
+    } else if (line instanceof ExportLine.Event event) {
       entities.add(event);
-    } else if (line instanceof Line.Snapshot snapshot) {
+    } else if (line instanceof ExportLine.Snapshot snapshot) {
       entities.add(snapshot);
-    } else if (line instanceof Line.State state) {
+    } else if (line instanceof ExportLine.State state) {
       entities.add(state);
-    } else if (line instanceof Line.Projection it) {
+    } else if (line instanceof ExportLine.Projection it) {
       var earlier = projections.put(it.projection(), new ProjectionLines(it, number, scan));
       CopyFailures.require(earlier == null, "An earlier projection has the same name.");
-    } else if (line instanceof Line.Offset offset) {
+    } else if (line instanceof ExportLine.Offset offset) {
       projection(offset.projection()).add(offset);
-    } else if (line instanceof Line.Skipped skip) {
+    } else if (line instanceof ExportLine.Skipped skip) {
       projection(skip.projection()).add(skip);
-    } else if (line instanceof Line.Row row) {
+    } else if (line instanceof ExportLine.Row row) {
       projection(row.projection()).add(row);
-    } else if (line instanceof Line.DeletionMark mark) {
+    } else if (line instanceof ExportLine.DeletionMark mark) {
       missing.addDeletionMark(
           mark.slice(),
           mark.topic(),
           mark.offset().orElse(DeletionMark.UNKNOWN_OFFSET),
           mark.offset().isPresent() ? mark.removedAt() : 0);
     } else {
-      missing.addRefusedOffset(((Line.RefusedOffset) line).offset());
+      missing.addRefusedOffset(((ExportLine.RefusedOffset) line).offset());
     }
   }
 
-  private void begin(Line.Header first, ScanContext scan, Consumer<Row> rows) {
+  private void begin(ExportLine.Header first, ScanContext scan, Consumer<SourceRow> rows) {
     CopyFailures.require(
-        first.format() == Line.FORMAT, "This release reads only the format " + Line.FORMAT + ".");
+        first.format() == ExportLine.FORMAT,
+        "This release reads only the format " + ExportLine.FORMAT + ".");
     CopyFailures.require(
         first.partial().isEmpty(), "The export is partial. Export without options.");
     for (var gap : first.gaps()) {
@@ -155,7 +156,7 @@ public final class ExportSource implements RowSource {
   @Override
   public void complete(RaftStorage target, ScanContext scan) {
     for (var old : target.projections()) {
-      target.ask(new Clear(old.name(), old.header().generation(), /* drops= */ true));
+      target.ask(new Clear(old.name(), old.header().buildNumber(), /* drops= */ true));
     }
     if (entities.firstEdited().isEmpty()) {
       projections.values().forEach(projection -> projection.write(target));
@@ -169,8 +170,8 @@ public final class ExportSource implements RowSource {
    * RaftProjection.withInitialOffset}, and skip the earlier events. A rebuilt one ignores it.
    */
   private static void markAsRebuilt(RaftStorage target, String name) {
-    var state = Stages.await(target.projection(name).state(Optional.empty()));
-    target.ask(new Clear(name, state.header().generation(), /* drops= */ false));
+    var state = CompletionStages.await(target.projection(name).state(Optional.empty()));
+    target.ask(new Clear(name, state.header().buildNumber(), /* drops= */ false));
   }
 
   @Override

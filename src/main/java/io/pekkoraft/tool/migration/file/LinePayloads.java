@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.client.JsonEdit;
@@ -25,7 +25,7 @@ final class LinePayloads {
 
   private LinePayloads() {}
 
-  static Payload of(Line.Value value) {
+  static Payload of(ExportLine.Value value) {
     var json = value.json().filter(it -> !it.isNull());
     CopyFailures.require(
         json.isPresent() || !isEdited(value), "A payload needs `base64` or `json`.");
@@ -42,11 +42,11 @@ final class LinePayloads {
   }
 
   /** An export has the bytes of each payload. */
-  static boolean isEdited(Line.Value value) {
+  static boolean isEdited(ExportLine.Value value) {
     return value.base64().isEmpty();
   }
 
-  private static byte[] encode(Line.Value value, JsonNode json) throws IOException {
+  private static byte[] encode(ExportLine.Value value, JsonNode json) throws IOException {
     if (json.isTextual() && ReadablePayload.isText(value.serializerId(), value.manifest())) {
       return RecordOutput.utf8(json.textValue());
     }
@@ -61,7 +61,7 @@ final class LinePayloads {
     };
   }
 
-  private static boolean isShownBy(Line.Value value, byte[] bytes, JsonNode json)
+  private static boolean isShownBy(ExportLine.Value value, byte[] bytes, JsonNode json)
       throws IOException {
     var shown = ReadablePayload.of(value.serializerId(), value.manifest(), bytes);
     return shown.isPresent() && JsonEdit.isUnchanged(ExportFile.JSON.readTree(shown.get()), json);

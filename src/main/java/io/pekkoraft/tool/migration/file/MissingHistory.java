@@ -1,16 +1,16 @@
 package io.pekkoraft.tool.migration.file;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.PersistenceIds;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.core.common.util.Stages;
-import io.pekkoraft.internal.recovery.export.Origin;
+import io.pekkoraft.internal.recovery.export.LineOrigin;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.store.Offsets;
-import io.pekkoraft.internal.store.schema.Topic;
+import io.pekkoraft.internal.store.schema.FeedTopic;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.RaftStorage;
@@ -90,8 +90,9 @@ final class MissingHistory {
   /** Marks the events that another journal has deleted. Their tags and offsets are unknown. */
   void addDeletedEventsOf(String id) {
     var slice = Slices.sliceOf(id);
-    addMarkWithoutOffset(slice, Topic.ANY_TAG);
-    topicsOf(new Origin(id, List.of())).forEach(topic -> addMarkWithoutOffset(slice, topic.hash()));
+    addMarkWithoutOffset(slice, FeedTopic.ANY_TAG);
+    topicsOf(new LineOrigin(id, List.of()))
+        .forEach(topic -> addMarkWithoutOffset(slice, topic.hash()));
   }
 
   /**
@@ -99,7 +100,7 @@ final class MissingHistory {
    * the same edit might have put them there too. So such a topic gets a mark if the former entity
    * type of the event has any. That is known only when the whole file has been read.
    */
-  void inheritMarks(Origin exported, Origin now) {
+  void inheritMarks(LineOrigin exported, LineOrigin now) {
     if (exported.equals(now)) {
       return;
     }
@@ -114,15 +115,17 @@ final class MissingHistory {
   }
 
   /** The topics of an event that have deletion marks, beginning with that of its entity type. */
-  private static List<Topic> topicsOf(Origin event) {
+  private static List<FeedTopic> topicsOf(LineOrigin event) {
     var id = event.persistenceId();
     var namespace = Namespace.of(id);
-    var topics = new ArrayList<Topic>();
+    var topics = new ArrayList<FeedTopic>();
     topics.add(
-        new Topic(
+        new FeedTopic(
             Kind.EVENTS_BY_TYPE, namespace.qualify(PersistenceIds.typeOf(Namespace.local(id)))));
-    topics.add(new Topic(Kind.ALL_EVENTS, namespace.prefix()));
-    event.tags().forEach(tag -> topics.add(new Topic(Kind.EVENTS_BY_TAG, namespace.qualify(tag))));
+    topics.add(new FeedTopic(Kind.ALL_EVENTS, namespace.prefix()));
+    event
+        .tags()
+        .forEach(tag -> topics.add(new FeedTopic(Kind.EVENTS_BY_TAG, namespace.qualify(tag))));
     return topics;
   }
 
@@ -137,7 +140,7 @@ final class MissingHistory {
     for (var slice = 0; slice < Slices.COUNT; slice++) {
       replies.add(writeSlice(target, slice, lastOffset, gapsBySlice.get(slice)));
     }
-    Stages.all(replies).join();
+    CompletionStages.all(replies).join();
   }
 
   private void addInheritedMarks() {

@@ -2,16 +2,16 @@ package io.pekkoraft.tool.migration.file;
 
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
-import io.pekkoraft.tool.migration.Item;
-import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.ScanContext;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 final class OffsetAssignment {
   private final long exportedTo;
-  private final Consumer<Row> out;
+  private final Consumer<SourceRow> out;
   private final DiskTables.Table taken;
   private final DiskTables.Table waiting;
 
@@ -39,7 +39,7 @@ final class OffsetAssignment {
   private long last;
   private long lastMoved;
 
-  OffsetAssignment(long exportedTo, ScanContext scan, Consumer<Row> out) {
+  OffsetAssignment(long exportedTo, ScanContext scan, Consumer<SourceRow> out) {
     CopyFailures.require(
         0 <= exportedTo && exportedTo < Offsets.at(Long.MAX_VALUE), "No store has such an offset.");
     this.exportedTo = exportedTo;
@@ -51,7 +51,7 @@ final class OffsetAssignment {
   }
 
   /** An event or a state without an offset follows all that was exported, and earlier lines. */
-  void add(Row row, String exportedId) {
+  void add(SourceRow row, String exportedId) {
     var slice = Slices.sliceOf(row.id());
     var offset = row.offset();
     if (offset != 0) {
@@ -59,7 +59,7 @@ final class OffsetAssignment {
           Offsets.isImportable(offset, exportedId)
               && (Offsets.isImported(offset) || offset <= exportedTo),
           "The offset must be the exported one, or between 1 and 2^53, or absent.");
-    } else if (row.item() instanceof Item.Head || row.item() instanceof Item.Snapshot) {
+    } else if (row.item() instanceof EntityItem.Head || row.item() instanceof EntityItem.Snapshot) {
       out.accept(row);
       return;
     } else {
@@ -69,7 +69,7 @@ final class OffsetAssignment {
     CopyFailures.require(take(row, offset), "Another line has the same offset. Give each its own.");
     if (offset == Offsets.inSlice(offset, slice)) {
       moved.put(DiskTables.key("", offset), new RecordOutput().number(0).toArray());
-      out.accept(new Row(row.id(), row.item(), offset));
+      out.accept(new SourceRow(row.id(), row.item(), offset));
     } else {
       var key = DiskTables.key("", offset);
       CopyFailures.require(waiting.get(key).isEmpty(), "Another renamed line has the same offset.");
@@ -77,7 +77,7 @@ final class OffsetAssignment {
     }
   }
 
-  private boolean take(Row row, long offset) {
+  private boolean take(SourceRow row, long offset) {
     var key = DiskTables.key(Namespace.of(row.id()).name(), row.item().part().ordinal(), offset);
     var isFree = taken.get(key).isEmpty();
     taken.put(key, new byte[0]);
@@ -92,7 +92,7 @@ final class OffsetAssignment {
 
   private void move(DiskTables.Entry entry) {
     var in = new RecordInput(entry.value());
-    var row = new Row(in.text(), Item.read(in), DiskTables.numberOf(entry.key(), 0));
+    var row = new SourceRow(in.text(), EntityItem.read(in), DiskTables.numberOf(entry.key(), 0));
     var slice = Slices.sliceOf(row.id());
     var offset = Offsets.inSlice(Math.max(row.offset(), lastMoved), slice);
     while (offset <= lastMoved || !take(row, offset)) {
@@ -101,11 +101,11 @@ final class OffsetAssignment {
     lastMoved = offset;
     maxDistance = Math.max(maxDistance, Math.abs(offset - row.offset()));
     moved.put(entry.key(), new RecordOutput().number(offset - row.offset()).toArray());
-    out.accept(new Row(row.id(), row.item(), offset));
+    out.accept(new SourceRow(row.id(), row.item(), offset));
   }
 
   /** The gaps of each slice, without the offsets that renamed or added rows have there. */
-  List<List<OffsetRange>> gapsBySlice(List<Line.Gap> exported) {
+  List<List<OffsetRange>> gapsBySlice(List<ExportLine.Gap> exported) {
     var bySlice = Stream.<List<OffsetRange>>generate(ArrayList::new).limit(Slices.COUNT).toList();
     for (var gap : exported) {
       var whole = new OffsetRange(gap.after(), Math.min(gap.to(), exportedTo));

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.migration.file;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.values.KeyType;
-import io.pekkoraft.internal.projection.state.Gap;
+import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
@@ -15,13 +15,13 @@ import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
 import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.RowKeys;
-import io.pekkoraft.internal.projection.state.Skip;
-import io.pekkoraft.internal.projection.state.Skips;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SkipSummary;
 import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.projection.state.ViewState.Indexes;
 import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.projection.state.ViewState.Reservation;
-import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
@@ -45,10 +45,10 @@ import java.util.Optional;
 final class ProjectionLines {
   private static final int COMMIT_BYTES = 128 << 10;
 
-  private final Line.Projection line;
+  private final ExportLine.Projection line;
   private final long number;
   private final Map<Map.Entry<String, Boolean>, StoredOffset> offsets = new HashMap<>();
-  private final List<Skip> skips = new ArrayList<>();
+  private final List<SkipRecord> skips = new ArrayList<>();
   private final Map<String, KeyType> keyTypes = new HashMap<>();
   private final DiskTables.Table rows;
   private final List<Instance> instances;
@@ -58,7 +58,7 @@ final class ProjectionLines {
   /**
    * @param number of the line
    */
-  ProjectionLines(Line.Projection line, long number, ScanContext scan) {
+  ProjectionLines(ExportLine.Projection line, long number, ScanContext scan) {
     CopyFailures.require(!line.projection().isEmpty(), "The line needs a `projection`.");
     this.line = line;
     this.number = number;
@@ -72,7 +72,7 @@ final class ProjectionLines {
   }
 
   /** The later pause counts, and an export has the one that counts for each instance. */
-  private static Instance instanceOf(Line.Instance line) {
+  private static Instance instanceOf(ExportLine.Instance line) {
     var instance =
         new Instance(line.key(), new Pause(line.paused(), 2), line.sources())
             .withGivenUp(line.retired());
@@ -82,7 +82,7 @@ final class ProjectionLines {
         .orElse(instance);
   }
 
-  void add(Line.Offset offset) {
+  void add(ExportLine.Offset offset) {
     var stored =
         StoredOffset.initial(offset.key(), offset.partition())
             .next(0, offset.payload().map(LinePayloads::of));
@@ -90,15 +90,16 @@ final class ProjectionLines {
     CopyFailures.require(earlier == null, "An earlier offset of the projection has the same key.");
   }
 
-  void add(Line.Skipped skip) {
+  void add(ExportLine.Skipped skip) {
     CopyFailures.require(
         skip.reason() != null && skip.timestamp() != null,
         "The line needs a `reason` and a `timestamp`.");
     var at = skip.timestamp().toEpochMilli();
-    skips.add(new Skip(skip.key(), skip.offset(), skip.reason(), skip.cause(), at, skip.event()));
+    skips.add(
+        new SkipRecord(skip.key(), skip.offset(), skip.reason(), skip.cause(), at, skip.event()));
   }
 
-  void add(Line.Row row) {
+  void add(ExportLine.Row row) {
     var key = DiskTables.key(storedKeyOf(row));
     CopyFailures.require(rows.get(key).isEmpty(), "An earlier row of the view has the same key.");
     var payload = LinePayloads.of(row.payload());
@@ -112,7 +113,7 @@ final class ProjectionLines {
     lacksIndexKeys |= indexKeys.isEmpty();
   }
 
-  private String storedKeyOf(Line.Row row) {
+  private String storedKeyOf(ExportLine.Row row) {
     var table = row.table().orElse(RowKeys.UNNAMED);
     CopyFailures.require(
         keyTypes.containsKey(table), "The `tables` of the view don't have that of the row.");
@@ -122,11 +123,11 @@ final class ProjectionLines {
     return RowKeys.of(table, keyTypes.get(table).parseAndEncode(row.key()));
   }
 
-  private List<Line.Table> tables() {
-    return line.view().flatMap(Line.View::tables).orElse(Line.Table.PLAIN);
+  private List<ExportLine.Table> tables() {
+    return line.view().flatMap(ExportLine.View::tables).orElse(ExportLine.Table.PLAIN);
   }
 
-  private ViewState emptyView(Line.View view) {
+  private ViewState emptyView(ExportLine.View view) {
     var state = ViewState.EMPTY.withIndexes(indexesOf(view)).withNewest(release());
     for (var table : tables()) {
       var keyType = keyTypes.get(table.name()).toString();
@@ -136,7 +137,7 @@ final class ProjectionLines {
   }
 
   void finish() {
-    long expected = line.view().map(Line.View::rows).orElse(0L);
+    long expected = line.view().map(ExportLine.View::rows).orElse(0L);
     ExportFile.atLine(
         number,
         () ->
@@ -148,9 +149,9 @@ final class ProjectionLines {
   /** The target must not have the projection. */
   void write(RaftStorage target) {
     var stored = target.projection(line.projection());
-    var generation = Stages.await(stored.state(Optional.empty())).header().generation();
+    var buildNumber = CompletionStages.await(stored.state(Optional.empty())).header().buildNumber();
 
-    var header = new Header(generation, line.start(), new Pause(line.paused(), 1));
+    var header = new Header(buildNumber, line.start(), new Pause(line.paused(), 1));
     var view = line.view().map(this::emptyView);
     target.ask(
         new ImportProjection(
@@ -160,13 +161,13 @@ final class ProjectionLines {
                 view,
                 instances,
                 List.copyOf(offsets.values()),
-                Skips.NONE.plusUnlisted(line.unlistedSkips()),
+                SkipSummary.NONE.plusUnlisted(line.unlistedSkips()),
                 gap(),
                 line.formerSources(),
                 Optional.empty())));
     for (var skip : skips) {
       var commit =
-          new Commit(line.projection(), generation, List.of(), Optional.empty(), List.of(skip));
+          new Commit(line.projection(), buildNumber, List.of(), Optional.empty(), List.of(skip));
       CopyFailures.require(
           target.ask(commit) == Outcome.COMMITTED,
           "A skip of projection " + line.projection() + " can't be stored.");
@@ -178,20 +179,22 @@ final class ProjectionLines {
         changes.add(change);
         bytes += change.bytes();
       }
-      commit(target, generation, changes);
+      commit(target, buildNumber, changes);
     }
   }
 
-  private Gap gap() {
-    var gap = new Gap(line.gapAcceptedTo(), line.missedEvents()).withRejections(line.rejections());
+  private ProjectionGap gap() {
+    var gap =
+        new ProjectionGap(line.gapAcceptedTo(), line.missedEvents())
+            .withRejections(line.rejections());
     for (var start : line.sourceStarts()) {
-      gap = gap.withStart(new Gap.Start(start.source(), start.after()));
+      gap = gap.withStart(new ProjectionGap.Start(start.source(), start.after()));
     }
     return gap;
   }
 
   /** Only the application can compute the index keys of an edited row, which a backfill does. */
-  private Indexes indexesOf(Line.View view) {
+  private Indexes indexesOf(ExportLine.View view) {
     var complete = lacksIndexKeys ? List.<String>of() : view.completeIndexes();
     var needsBackfill = view.backfilling() || !complete.equals(view.indexes());
     return new Indexes(
@@ -201,7 +204,7 @@ final class ProjectionLines {
   /** An export has no version for each row, so all count as rows of the newest release. */
   private Release release() {
     return line.view()
-        .flatMap(Line.View::release)
+        .flatMap(ExportLine.View::release)
         .map(it -> new Release(it.version(), it.shape()))
         .orElse(Release.NONE);
   }
@@ -212,7 +215,7 @@ final class ProjectionLines {
         DiskTables.textOf(row.key()), Optional.of(in.payload()), in.list(RecordInput::bytes));
   }
 
-  private void commit(RaftStorage target, long generation, List<RowChange> changes) {
+  private void commit(RaftStorage target, long buildNumber, List<RowChange> changes) {
     var indexes = line.view().orElseThrow().indexes();
     var transaction =
         new Transaction(
@@ -224,15 +227,15 @@ final class ProjectionLines {
             new Reservation(0, 0, 0, 0),
             release().version());
     var outcome =
-        target.ask(new Commit(line.projection(), generation, List.of(), Optional.of(transaction)));
+        target.ask(new Commit(line.projection(), buildNumber, List.of(), Optional.of(transaction)));
     if (outcome == Outcome.TOO_LARGE) {
       CopyFailures.require(
           changes.size() > 1,
           "A row of view "
               + line.projection()
               + " is too large. Raise pekko-raft.proposals.max-command-size.");
-      commit(target, generation, changes.subList(0, changes.size() / 2));
-      commit(target, generation, changes.subList(changes.size() / 2, changes.size()));
+      commit(target, buildNumber, changes.subList(0, changes.size() / 2));
+      commit(target, buildNumber, changes.subList(changes.size() / 2, changes.size()));
     } else {
       CopyFailures.require(
           outcome == Outcome.COMMITTED,

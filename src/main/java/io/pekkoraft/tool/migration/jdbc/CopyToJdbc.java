@@ -6,12 +6,12 @@ import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.PersistenceIds;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.tool.migration.CopyFailures;
-import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.CopyTotals;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.PassRunner;
 import io.pekkoraft.tool.migration.PassRunner.Obstacle;
 import io.pekkoraft.tool.migration.RaftStorage;
-import io.pekkoraft.tool.migration.Row;
-import io.pekkoraft.tool.migration.Totals;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -47,9 +47,12 @@ public final class CopyToJdbc {
   private final Set<String> ids;
   private final List<ProjectionOffsets.Position> positions;
   private final Map<String, Long> offsetsOfStates = new HashMap<>();
-  private final Renumbering numbers;
+  private final OffsetRenumbering numbers;
 
-  /** Keeps {@link Renumbering#base} for a later run, which finds the offsets translated already. */
+  /**
+   * Keeps {@link OffsetRenumbering#base} for a later run, which finds the offsets translated
+   * already.
+   */
   private final ChecksummedFile savedBase;
 
   /**
@@ -93,7 +96,7 @@ public final class CopyToJdbc {
         state -> offsetsOfStates.put(Namespace.local(state.persistenceId()), state.offset()));
   }
 
-  private Renumbering renumber() {
+  private OffsetRenumbering renumber() {
     var stored = LongStream.builder();
     offsetsOfStates.values().forEach(stored::add);
     source.forEachEntry(Feed.Kind.ALL_EVENTS, "", event -> stored.add(event.offset()));
@@ -101,7 +104,8 @@ public final class CopyToJdbc {
     positions.forEach(position -> position.offset().ifPresent(held::add));
     try {
       var saved = savedBase.read().map(Long::valueOf).map(List::of);
-      return Renumbering.of(stored.build(), saved.orElse(held).stream().mapToLong(Long::longValue));
+      return OffsetRenumbering.of(
+          stored.build(), saved.orElse(held).stream().mapToLong(Long::longValue));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -110,7 +114,7 @@ public final class CopyToJdbc {
   /**
    * @throws IllegalStateException unless both sides are equal in the end
    */
-  public Totals run() {
+  public CopyTotals run() {
     return CopyFailures.explained(
         CopyFailures.INCOMPLETE,
         () -> {
@@ -125,11 +129,11 @@ public final class CopyToJdbc {
               source.lastOffsets().equals(sourceVersion)
                   && Set.copyOf(projections.read(source)).equals(Set.copyOf(positions)),
               CopyFailures.MOVED);
-          return new Totals(
+          return new CopyTotals(
               target.ids().size(),
-              counts.getOrDefault(Item.Event.class, 0L),
-              counts.getOrDefault(Item.Snapshot.class, 0L),
-              counts.getOrDefault(Item.State.class, 0L));
+              counts.getOrDefault(EntityItem.Event.class, 0L),
+              counts.getOrDefault(EntityItem.Snapshot.class, 0L),
+              counts.getOrDefault(EntityItem.State.class, 0L));
         });
   }
 
@@ -172,7 +176,7 @@ public final class CopyToJdbc {
     }
   }
 
-  private void requireComplete(String id, Consumer<Item> onEqual) {
+  private void requireComplete(String id, Consumer<EntityItem> onEqual) {
     var missing = missing(id, onEqual);
     if (missing.hasNext()) {
       throw new Obstacle("The target lacks " + missing.next().item().name() + " of " + id + ".");
@@ -182,7 +186,7 @@ public final class CopyToJdbc {
   private void copy(String id) {
     var missing = missing(id, item -> {});
     while (missing.hasNext()) {
-      var batch = new ArrayList<Row>();
+      var batch = new ArrayList<SourceRow>();
       var bytes = 0L;
       while (batch.size() < MAX_BATCH_ITEMS && bytes < MAX_BATCH_BYTES && missing.hasNext()) {
         var row = missing.next();
@@ -194,11 +198,11 @@ public final class CopyToJdbc {
   }
 
   /** Checks the invariant, and returns the items that the target lacks. */
-  private Iterator<Row> missing(String id, Consumer<Item> onEqual) {
+  private Iterator<SourceRow> missing(String id, Consumer<EntityItem> onEqual) {
     var originals =
         source
             .read(id)
-            .filter(row -> !(row.item() instanceof Item.DeletedState))
+            .filter(row -> !(row.item() instanceof EntityItem.DeletedState))
             .map(this::renumbered)
             .iterator();
     for (var copies = target.read(id).iterator(); copies.hasNext(); ) {
@@ -211,12 +215,13 @@ public final class CopyToJdbc {
     return originals;
   }
 
-  private Row renumbered(Row row) {
-    var offset = row.item() instanceof Item.State ? offsetsOfStates.get(row.id()) : row.offset();
-    return new Row(row.id(), row.item(), numbers.translate(offset));
+  private SourceRow renumbered(SourceRow row) {
+    var offset =
+        row.item() instanceof EntityItem.State ? offsetsOfStates.get(row.id()) : row.offset();
+    return new SourceRow(row.id(), row.item(), numbers.translate(offset));
   }
 
-  private static Obstacle foreign(String id, Item item) {
+  private static Obstacle foreign(String id, EntityItem item) {
     return new Obstacle(
         "The target differs from the source at "
             + item.name()

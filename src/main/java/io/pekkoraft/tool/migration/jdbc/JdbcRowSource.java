@@ -2,14 +2,14 @@ package io.pekkoraft.tool.migration.jdbc;
 
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.tool.migration.CopyFailures;
-import io.pekkoraft.tool.migration.Findings;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
-import io.pekkoraft.tool.migration.Item;
 import io.pekkoraft.tool.migration.PekkoEnvelopes;
-import io.pekkoraft.tool.migration.Row;
 import io.pekkoraft.tool.migration.RowRules;
 import io.pekkoraft.tool.migration.RowSource;
 import io.pekkoraft.tool.migration.ScanContext;
+import io.pekkoraft.tool.migration.SourceFindings;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * be opened for the check.
  *
  * @param tagSeparator between the tags of the legacy schema; empty if it is not known
- * @param ids the chosen {@link Spellings} of persistence ids
+ * @param ids the chosen {@link NameSpellings} of persistence ids
  * @param tags the chosen spellings of tags
  */
 public record JdbcRowSource(
@@ -44,19 +44,19 @@ public record JdbcRowSource(
   private static final int FETCH_OTHERS = 8;
 
   @Override
-  public void read(ScanContext scan, Consumer<Row> rows) {
+  public void read(ScanContext scan, Consumer<SourceRow> rows) {
     tables.check(scan.findings());
     var reading = new Reading(scan.findings(), rows);
     tables.parts().forEach(reading::read);
   }
 
   private final class Reading {
-    private final Findings findings;
-    private final Consumer<Row> rows;
+    private final SourceFindings findings;
+    private final Consumer<SourceRow> rows;
     private final Map<String, String> renamedIds;
     private final Map<String, String> renamedTags;
 
-    Reading(Findings findings, Consumer<Row> rows) {
+    Reading(SourceFindings findings, Consumer<SourceRow> rows) {
       this.findings = findings;
       this.rows = rows;
       var ofEntities = Stream.of(Part.EVENTS, Part.SNAPSHOTS).map(tables.parts()::get);
@@ -67,9 +67,10 @@ public record JdbcRowSource(
           spellings(tables.tags().stream(), "tag", "--merge-tag").resolve(tags, findings);
     }
 
-    private Spellings spellings(Stream<String> in, String column, String option) {
+    private NameSpellings spellings(Stream<String> in, String column, String option) {
       var database = tables.database();
-      return new Spellings(database, database.isMySql() ? in.toList() : List.of(), column, option);
+      return new NameSpellings(
+          database, database.isMySql() ? in.toList() : List.of(), column, option);
     }
 
     void read(Part part, String table) {
@@ -95,9 +96,10 @@ public record JdbcRowSource(
       try {
         rows.accept(
             switch (part) {
-              case EVENTS -> new Row(id, event(row), row.getLong("ordering"));
-              case SNAPSHOTS -> new Row(id, new Item.Snapshot(snapshot(row)), 0);
-              case STATE -> new Row(stored, JdbcRows.state(row), row.getLong("global_offset"));
+              case EVENTS -> new SourceRow(id, event(row), row.getLong("ordering"));
+              case SNAPSHOTS -> new SourceRow(id, new EntityItem.Snapshot(snapshot(row)), 0);
+              case STATE ->
+                  new SourceRow(stored, JdbcRows.state(row), row.getLong("global_offset"));
             });
       } catch (IOException e) {
         var outline = new RowRules.Outline(part, stored, row.getLong("sequence_number"), 0, 0);
@@ -107,18 +109,18 @@ public record JdbcRowSource(
       }
     }
 
-    private Item event(ResultSet row) throws SQLException, IOException {
+    private EntityItem event(ResultSet row) throws SQLException, IOException {
       var number = row.getLong("sequence_number");
       if (row.getBoolean("deleted")) { // A legacy blob does not know this.
-        return new Item.Deletion(number);
+        return new EntityItem.Deletion(number);
       } else if (!tables.isLegacy(Part.EVENTS)) {
-        return new Item.Event(JdbcRows.event(row, tagsOf(row.getString("hex_tags"))));
+        return new EntityItem.Event(JdbcRows.event(row, tagsOf(row.getString("hex_tags"))));
       }
       var event = PekkoEnvelopes.event(row.getBytes("message"), legacyTags(row.getString("tags")));
       if (event.sequenceNr() != number) {
         throw new IOException("The blob has the sequence number " + event.sequenceNr() + ".");
       }
-      return new Item.Event(event);
+      return new EntityItem.Event(event);
     }
 
     private Set<String> tagsOf(@Nullable String hexTags) {

@@ -4,7 +4,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.SnapshotRecord;
-import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.EntityItem;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ final class JdbcRows {
     return values;
   }
 
-  static List<Object> values(String id, Item.State state, long offset) {
+  static List<Object> values(String id, EntityItem.State state, long offset) {
     var payload = state.payload();
     return Arrays.asList(
         id,
@@ -125,13 +125,13 @@ final class JdbcRows {
         metadata(row));
   }
 
-  static Item state(ResultSet row) throws SQLException {
+  static EntityItem state(ResultSet row) throws SQLException {
     var payload =
         new Payload(
             row.getInt("state_serial_id"),
             text(row, "state_serial_manifest"),
             Bytes.wrap(row.getBytes("state_payload")));
-    return new Item.State(
+    return new EntityItem.State(
         row.getLong("revision"), timestamp(row, "state_timestamp"), payload, text(row, "tag"));
   }
 

@@ -3,17 +3,17 @@ package io.pekkoraft.tool.migration.jdbc;
 import static io.pekkoraft.tool.migration.jdbc.JdbcDatabase.sql;
 
 import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.Fingerprint;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
-import io.pekkoraft.tool.migration.Item;
-import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.MigrationSource;
 import io.pekkoraft.tool.migration.RowRules;
 import io.pekkoraft.tool.migration.RowRules.Outline;
 import io.pekkoraft.tool.migration.ScanContext;
-import io.pekkoraft.tool.migration.Source;
 import io.pekkoraft.tool.migration.SourceIndex;
 import io.pekkoraft.tool.migration.SourceIndex.Range;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
@@ -35,7 +35,7 @@ import java.util.function.Consumer;
  * has gaps, a transaction may commit a lower value later, and deletions leave no trace in it. The
  * hash of a row covers its {@code xmin}, the transaction that wrote it, so no payload is read.
  */
-public final class JdbcSource implements Source {
+public final class JdbcSource implements MigrationSource {
   private static final int FETCH_ROWS = 4096;
   private static final int FETCH_BYTES = 512 << 10;
   private static final String TAG_HASH = "hashtextextended(tag, event_id)";
@@ -245,7 +245,7 @@ public final class JdbcSource implements Source {
     }
 
     @Override
-    public void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> rows) {
+    public void read(Part part, List<Range> ranges, BiConsumer<SourceRow, Rows> rows) {
       if (ranges.isEmpty()) {
         return;
       }
@@ -267,7 +267,7 @@ public final class JdbcSource implements Source {
             var tagHash = row.getBigDecimal("tag_hash");
             var hash = row.getLong("row_hash") + (tagHash == null ? 0 : tagHash.longValue());
             rows.accept(
-                new Row(row.getString("persistence_id"), item, row.getLong("place")),
+                new SourceRow(row.getString("persistence_id"), item, row.getLong("place")),
                 Rows.of(item, hash));
           });
     }
@@ -300,13 +300,13 @@ public final class JdbcSource implements Source {
     return new Outline(part, row.getString(1), row.getLong(2), row.getLong(3), row.getLong(4));
   }
 
-  private static Item itemOf(Part part, ResultSet row) throws SQLException {
+  private static EntityItem itemOf(Part part, ResultSet row) throws SQLException {
     return switch (part) {
       case EVENTS ->
           row.getBoolean("deleted")
-              ? new Item.Deletion(row.getLong("number"))
-              : new Item.Event(JdbcRows.event(row));
-      case SNAPSHOTS -> new Item.Snapshot(JdbcRows.snapshot(row));
+              ? new EntityItem.Deletion(row.getLong("number"))
+              : new EntityItem.Event(JdbcRows.event(row));
+      case SNAPSHOTS -> new EntityItem.Snapshot(JdbcRows.snapshot(row));
       case STATE -> JdbcRows.state(row);
     };
   }

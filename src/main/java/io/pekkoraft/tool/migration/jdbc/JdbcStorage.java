@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.migration.jdbc;
 
 import io.pekkoraft.tool.migration.CopyFailures;
-import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.Paging;
 import io.pekkoraft.tool.migration.RaftStorage;
-import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.sql.ResultSet;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -114,7 +114,7 @@ public final class JdbcStorage {
   /**
    * The rows of an id, as {@link RaftStorage#read} has them. The stream loads one page at a time.
    */
-  Stream<Row> read(String id) {
+  Stream<SourceRow> read(String id) {
     var events =
         Paging.stream(
             eventsAfter(id, Long.MIN_VALUE), last -> eventsAfter(id, last.item().number()));
@@ -125,20 +125,21 @@ public final class JdbcStorage {
         select(
             states,
             "SELECT * FROM %s WHERE persistence_id = ?",
-            row -> new Row(id, JdbcRows.state(row), row.getLong("global_offset")),
+            row -> new SourceRow(id, JdbcRows.state(row), row.getLong("global_offset")),
             id);
     return Paging.concat(List.of(deletion(id).stream(), events, newestFirst, state.stream()));
   }
 
   /** The plugin marks the last of the deleted events. */
-  private List<Row> deletion(String id) {
+  private List<SourceRow> deletion(String id) {
     var sql =
         "SELECT sequence_number FROM %s WHERE persistence_id = ? AND deleted ORDER BY 1 DESC LIMIT"
             + " 1";
-    return select(journal, sql, row -> new Row(id, new Item.Deletion(row.getLong(1)), 0), id);
+    return select(
+        journal, sql, row -> new SourceRow(id, new EntityItem.Deletion(row.getLong(1)), 0), id);
   }
 
-  private List<Row> eventsAfter(String id, long sequenceNr) {
+  private List<SourceRow> eventsAfter(String id, long sequenceNr) {
     var tagsOfEvent = "ARRAY(SELECT tag FROM " + tags.name + " WHERE event_id = ordering)";
     var sql =
         "SELECT *, "
@@ -149,25 +150,26 @@ public final class JdbcStorage {
     return select(
         journal,
         sql,
-        row -> new Row(id, new Item.Event(JdbcRows.event(row)), row.getLong("ordering")),
+        row ->
+            new SourceRow(id, new EntityItem.Event(JdbcRows.event(row)), row.getLong("ordering")),
         id,
         sequenceNr);
   }
 
-  private List<Row> snapshotUpTo(String id, long number) {
+  private List<SourceRow> snapshotUpTo(String id, long number) {
     var sql =
         "SELECT * FROM %s WHERE persistence_id = ? AND sequence_number <= ? ORDER BY"
             + " sequence_number DESC LIMIT 1";
     return select(
         snapshots,
         sql,
-        row -> new Row(id, new Item.Snapshot(JdbcRows.snapshot(row)), 0),
+        row -> new SourceRow(id, new EntityItem.Snapshot(JdbcRows.snapshot(row)), 0),
         id,
         number);
   }
 
   /** Why {@link #write} would refuse the row, and what to do. */
-  List<String> refusals(Row row) {
+  List<String> refusals(SourceRow row) {
     return insertsOf(row).flatMap(it -> it.table.refusals(it.values).stream()).toList();
   }
 
@@ -183,7 +185,7 @@ public final class JdbcStorage {
   }
 
   /** Adds the next rows of an id, in one transaction. */
-  void write(List<Row> rows) {
+  void write(List<SourceRow> rows) {
     var batches = new LinkedHashMap<String, List<List<?>>>(); // Events precede their tags.
     for (var insert : rows.stream().map(this::withOffset).flatMap(this::insertsOf).toList()) {
       batches.computeIfAbsent(insert.table.insert(), sql -> new ArrayList<>()).add(insert.values);
@@ -192,27 +194,27 @@ public final class JdbcStorage {
   }
 
   /** No query returns a deletion, so any unused offset will do. */
-  private Row withOffset(Row row) {
+  private SourceRow withOffset(SourceRow row) {
     var sql = "SELECT nextval(pg_get_serial_sequence(?, 'ordering'))";
-    return row.item() instanceof Item.Deletion
-        ? new Row(row.id(), row.item(), Long.parseLong(database.value(sql, journal.name)))
+    return row.item() instanceof EntityItem.Deletion
+        ? new SourceRow(row.id(), row.item(), Long.parseLong(database.value(sql, journal.name)))
         : row;
   }
 
-  private Stream<Insert> insertsOf(Row row) {
+  private Stream<Insert> insertsOf(SourceRow row) {
     var id = row.id();
-    if (row.item() instanceof Item.Deletion deletion) {
+    if (row.item() instanceof EntityItem.Deletion deletion) {
       var values = JdbcRows.values(id, deletion.placeholder(), row.offset(), /* isDeleted= */ true);
       return Stream.of(new Insert(journal, values));
-    } else if (row.item() instanceof Item.Event event) {
+    } else if (row.item() instanceof EntityItem.Event event) {
       var values = JdbcRows.values(id, event.value(), row.offset(), /* isDeleted= */ false);
       return Stream.concat(
           Stream.of(new Insert(journal, values)),
           event.value().tags().stream().map(tag -> new Insert(tags, List.of(row.offset(), tag))));
-    } else if (row.item() instanceof Item.Snapshot snapshot) {
+    } else if (row.item() instanceof EntityItem.Snapshot snapshot) {
       return Stream.of(new Insert(snapshots, JdbcRows.values(id, snapshot.value())));
     }
     return Stream.of(
-        new Insert(states, JdbcRows.values(id, (Item.State) row.item(), row.offset())));
+        new Insert(states, JdbcRows.values(id, (EntityItem.State) row.item(), row.offset())));
   }
 }

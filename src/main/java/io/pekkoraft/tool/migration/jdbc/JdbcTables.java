@@ -3,8 +3,8 @@ package io.pekkoraft.tool.migration.jdbc;
 import static io.pekkoraft.tool.migration.jdbc.JdbcDatabase.sql;
 
 import io.pekkoraft.tool.migration.CopyFailures;
-import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
+import io.pekkoraft.tool.migration.SourceFindings;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -156,7 +156,7 @@ public final class JdbcTables {
     return database.isMySql() || !legacyParts.isEmpty();
   }
 
-  void check(Findings findings) {
+  void check(SourceFindings findings) {
     unused.forEach(table -> findings.difference("These tables are taken as unused.", table));
     if (parts.containsKey(Part.EVENTS)) {
       // Later plugins keep one such row, for its number.

@@ -18,8 +18,8 @@ import java.util.function.BinaryOperator;
 /**
  * The offsets with which projections continue after a {@link CopyToJdbc}.
  *
- * <p>The copy gives most events new offsets ({@link Renumbering}). A projection that kept its old
- * one would be far ahead of the tables, and skip all later events.
+ * <p>The copy gives most events new offsets ({@link OffsetRenumbering}). A projection that kept its
+ * old one would be far ahead of the tables, and skip all later events.
  *
  * @param table of {@code JdbcProjection}, in the target's database
  * @param names of the projections that read the copied journal; empty if all do
@@ -76,7 +76,7 @@ public record ProjectionOffsets(
   }
 
   /** Writes the table in one transaction, and returns a line for each offset. */
-  List<String> translate(List<Position> positions, Renumbering numbers) {
+  List<String> translate(List<Position> positions, OffsetRenumbering numbers) {
     var lines = new ArrayList<String>();
     var continued = new LinkedHashMap<List<String>, Long>();
     for (var position : positions) {
@@ -96,7 +96,7 @@ public record ProjectionOffsets(
           rows.add(List.of(id.get(0), id.get(1), Long.toString(numbers.translate(offset))));
         });
     for (var offset : others) {
-      var known = Renumbering.stays(offset) ? Math.min(offset, numbers.base()) : offset;
+      var known = OffsetRenumbering.stays(offset) ? Math.min(offset, numbers.base()) : offset;
       lines.add("The offset " + offset + " becomes " + numbers.translate(known) + ".");
     }
     var upsert =

@@ -136,7 +136,7 @@ class QuorumDowningTest {
       awaitUntil(
           () ->
               Cluster.get(system).selfMember().status() == MemberStatus.up()
-                  && Downing.get(system).remainingLease().isPresent());
+                  && DowningExtension.get(system).remainingLease().isPresent());
     }
   }
 

@@ -19,7 +19,7 @@ import io.pekkoraft.internal.cluster.placement.cluster.NodeInfo;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
-import io.pekkoraft.internal.ops.repair.Cleanup;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -305,10 +305,10 @@ class PlacementOverNodesTest {
               () ->
                   await(
                       new Repairs(nodes.system("n1"))
-                          .preview(Cleanup.ofPrefix(Cleanup.Data.ENTITIES, prefix))))
+                          .preview(CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, prefix))))
           .hasMessageContaining("Cluster Sharding runs Account on node");
     }
-    var old = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Old|");
+    var old = CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, "Old|");
     assertThat(
             await(
                     new Repairs(nodes.system("n1"))

@@ -13,7 +13,7 @@ import io.pekkoraft.internal.cluster.placement.gossip.SampleNode;
 import io.pekkoraft.internal.cluster.placement.plan.Eviction.Reason;
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.cluster.placement.plan.Recoveries;
+import io.pekkoraft.internal.cluster.placement.plan.RecoveryHistory;
 import io.pekkoraft.internal.cluster.placement.plan.SamplePlacement;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import java.util.List;
@@ -48,8 +48,8 @@ class PlacementSerializerTest {
           new TreeMap<>(Map.of(1, SamplePlacement.dataDir(1), 2, SamplePlacement.dataDir(2))),
           new TreeMap<>(Map.of("events-0", new TreeSet<>(Set.of(1)))),
           List.of(new PlacementTable.Move("events-0", 1, 2)),
-          new Recoveries(
-              new TreeMap<>(Map.of("events-0", new Recoveries.RecoveryGeneration(5, 1))),
+          new RecoveryHistory(
+              new TreeMap<>(Map.of("events-0", new RecoveryHistory.RecoveryGeneration(5, 1))),
               new TreeSet<>(Set.of("d3"))),
           1,
           List.of(),

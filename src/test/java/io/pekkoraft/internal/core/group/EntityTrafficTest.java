@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class EntityTrafficTest {
   private final EntityTraffic traffic = new EntityTraffic(type -> (nanos, hasFailed) -> {});
 
-  private Traffic record(int commands, Duration latency, boolean hasFailed) {
+  private CommandStatistics record(int commands, Duration latency, boolean hasFailed) {
     for (var i = 0; i < commands; i++) {
       traffic.of("Cart").record(latency.toNanos(), hasFailed);
     }
@@ -25,7 +25,7 @@ class EntityTrafficTest {
     assertThat(cart.failures()).isEqualTo(2);
     assertThat(cart.quantile(0.5).orElseThrow().toNanos()).isBetween(1L << 21, 1L << 22);
     assertThat(cart.quantile(0.99).orElseThrow().toNanos()).isBetween(1L << 32, 1L << 33);
-    assertThat(Traffic.NONE.quantile(0.5)).isEmpty();
+    assertThat(CommandStatistics.NONE.quantile(0.5)).isEmpty();
   }
 
   @Test

@@ -10,7 +10,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
@@ -81,8 +81,8 @@ class NodeMessageSerializerTest {
         new PeerAnnouncement(FROM, "kv", P1));
   }
 
-  private static Envelope envelope(PeerMessage message) {
-    return new Envelope(GroupId.of(300), message);
+  private static PeerEnvelope envelope(PeerMessage message) {
+    return new PeerEnvelope(GroupId.of(300), message);
   }
 
   /** A heartbeat with {@code number} as its terms, indexes and round. */

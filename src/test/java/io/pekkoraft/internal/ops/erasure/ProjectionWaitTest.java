@@ -4,8 +4,7 @@ import static io.pekkoraft.internal.store.TestEvents.append;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.projection.state.Gap;
-import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
@@ -15,8 +14,9 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.projection.state.Skip;
-import io.pekkoraft.internal.projection.state.Skips;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SkipSummary;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.projection.state.ViewState.Table;
@@ -45,11 +45,17 @@ class ProjectionWaitTest {
 
   private final InMemoryClient store = new InMemoryClient();
 
-  private void start(long generation, Feed source, String... tables) {
+  private void start(long buildNumber, Feed source, String... tables) {
     var declared = List.of(tables).stream().map(it -> new Table(it, "text", false, 0, 0)).toList();
     store.group.execute(
         new Register(
-            "v", generation, "k", Optional.of(List.of()), List.of(source), Release.NONE, declared));
+            "v",
+            buildNumber,
+            "k",
+            Optional.of(List.of()),
+            List.of(source),
+            Release.NONE,
+            declared));
   }
 
   private long write(String id, long number) {
@@ -57,20 +63,20 @@ class ProjectionWaitTest {
     return store.end();
   }
 
-  private void commit(long generation, long offset, Skip... skips) {
-    var value = Optional.of(Positions.payloadOf(offset));
+  private void commit(long buildNumber, long offset, SkipRecord... skips) {
+    var value = Optional.of(SourcePositions.payloadOf(offset));
     var next = new StoredOffset("k", false, Commit.ANY_REVISION, 0, value);
     store.group.execute(
-        new Commit("v", generation, List.of(next), Optional.empty(), List.of(skips)));
+        new Commit("v", buildNumber, List.of(next), Optional.empty(), List.of(skips)));
   }
 
-  private static Skip skipAt(long offset) {
-    return new Skip("k", "" + offset, Skip.Reason.STRATEGY, "Error", 0);
+  private static SkipRecord skipAt(long offset) {
+    return new SkipRecord("k", "" + offset, SkipRecord.Reason.STRATEGY, "Error", 0);
   }
 
-  private void writeAndSkip(long generation, String id) {
+  private void writeAndSkip(long buildNumber, String id) {
     var offset = write(id, 1);
-    commit(generation, offset, skipAt(offset).withEvent(Optional.of(new Skip.Event(id, 1))));
+    commit(buildNumber, offset, skipAt(offset).withEvent(Optional.of(new SkipRecord.Event(id, 1))));
   }
 
   private void delete(String id) {
@@ -129,7 +135,8 @@ class ProjectionWaitTest {
   void rejected() {
     var slice = Slices.sliceOf(ID);
     start(0, new Feed(Kind.EVENTS_BY_TYPE, "Cart", 0, slice - 1));
-    var rejection = new Gap.Rejection("2", new Feed(Kind.EVENTS_BY_TYPE, "Cart", slice, slice));
+    var rejection =
+        new ProjectionGap.Rejection("2", new Feed(Kind.EVENTS_BY_TYPE, "Cart", slice, slice));
     store.group.execute(new RecordRejection("v", 0, rejection));
     write(ID, 1);
     delete(ID);
@@ -234,7 +241,7 @@ class ProjectionWaitTest {
   void moved() {
     start(0, CARTS);
     var offset = write(ID, 1);
-    commit(0, offset, new Skip("k", "" + offset, Skip.Reason.MOVED, "", 0));
+    commit(0, offset, new SkipRecord("k", "" + offset, SkipRecord.Reason.MOVED, "", 0));
     delete(ID);
 
     assertThat(obstacleOf(ID)).contains("set by hand");
@@ -245,8 +252,8 @@ class ProjectionWaitTest {
   void unlisted() {
     start(0, CARTS);
     var offset = write(ID, 1);
-    for (var i = 1; i <= Skips.MAX_LISTED + 1; i++) {
-      commit(0, offset, skipAt(i).withEvent(Optional.of(new Skip.Event(OTHER, i))));
+    for (var i = 1; i <= SkipSummary.MAX_LISTED + 1; i++) {
+      commit(0, offset, skipAt(i).withEvent(Optional.of(new SkipRecord.Event(OTHER, i))));
     }
     delete(ID);
 

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.ops.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.cluster.node.ClockStatus;
-import io.pekkoraft.internal.core.group.Traffic;
+import io.pekkoraft.internal.core.group.CommandStatistics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,10 +13,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class TrafficWindowTest {
-  private static Map<String, Traffic> counters(long commands, int bucket) {
-    var buckets = new ArrayList<>(Traffic.NONE.buckets());
+  private static Map<String, CommandStatistics> counters(long commands, int bucket) {
+    var buckets = new ArrayList<>(CommandStatistics.NONE.buckets());
     buckets.set(bucket, commands);
-    return Map.of("Show", new Traffic(0, 0, buckets));
+    return Map.of("Show", new CommandStatistics(0, 0, buckets));
   }
 
   private static long nanos(int seconds) {

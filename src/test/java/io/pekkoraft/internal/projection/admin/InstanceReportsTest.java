@@ -35,10 +35,10 @@ class InstanceReportsTest {
     return new InstanceReports(List.of(runs), List.of());
   }
 
-  private static OnNode run(String node, String key, long generation, int failures) {
+  private static OnNode run(String node, String key, long buildNumber, int failures) {
     return new OnNode(
         node,
         new Report(
-            "balances", key, generation, false, failures, Optional.empty(), 0, Optional.empty()));
+            "balances", key, buildNumber, false, failures, Optional.empty(), 0, Optional.empty()));
   }
 }

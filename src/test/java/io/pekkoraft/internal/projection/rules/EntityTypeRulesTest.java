@@ -3,7 +3,6 @@ package io.pekkoraft.internal.projection.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
@@ -11,6 +10,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.SliceHandover;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.ViewState.Release;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
@@ -50,7 +50,7 @@ class EntityTypeRulesTest {
   }
 
   private Commit prepare(String key, long offset) {
-    var next = state().offsetOf(key).next(7, Optional.of(Positions.payloadOf(offset)));
+    var next = state().offsetOf(key).next(7, Optional.of(SourcePositions.payloadOf(offset)));
     return new Commit(NAME, 0, List.of(next), Optional.empty());
   }
 
@@ -60,7 +60,7 @@ class EntityTypeRulesTest {
 
   /** Each as "type instance offset". */
   private List<String> positions() {
-    return Positions.of(state()).stream()
+    return SourcePositions.of(state()).stream()
         .map(it -> it.feed().name() + " " + it.instance().orElse("none") + " " + it.processedTo())
         .sorted()
         .toList();

@@ -29,8 +29,8 @@ import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
 import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
 import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.schema.FeedTopic;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
-import io.pekkoraft.internal.store.schema.Topic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,7 +77,7 @@ class ProjectionRulesTest {
     var row = group.execute(new ReadRows(NAME, List.of(TestRows.key(key)))).rows().get(0);
     return new Commit(
         NAME,
-        state().header().generation(),
+        state().header().buildNumber(),
         List.of(offset.next(reservation.run(), value((int) offset.revision()))),
         Optional.of(
             new Transaction(
@@ -300,8 +300,8 @@ class ProjectionRulesTest {
     var commit = prepare("a", "row");
     group.execute(commit);
 
-    var topics = new ArrayList<Topic>();
-    Topic.forEachOf(commit, topics::add);
+    var topics = new ArrayList<FeedTopic>();
+    FeedTopic.forEachOf(commit, topics::add);
     assertThat(topics).isEmpty();
     assertThat(group.execute(new EventRequest.ListIds(0, 1023, "", "", 9))).isEmpty();
   }

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.projection.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
@@ -10,8 +9,9 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.SourcePositions;
+import io.pekkoraft.internal.store.DeletionHolds.Hold;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.Holds.Hold;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import java.util.List;
 import java.util.Optional;
@@ -31,21 +31,21 @@ class RetireInstanceTest {
     return group.execute(new ReadProjection(NAME, Optional.empty(), false));
   }
 
-  private long generation() {
-    return state().header().generation();
+  private long buildNumber() {
+    return state().header().buildNumber();
   }
 
   private void register(String key, Feed... sources) {
-    group.execute(new Register(NAME, generation(), key, Optional.empty(), List.of(sources)));
+    group.execute(new Register(NAME, buildNumber(), key, Optional.empty(), List.of(sources)));
   }
 
   private Commit commitOf(String key, long offset) {
-    var next = state().offsetOf(key).next(7, Optional.of(Positions.payloadOf(offset)));
-    return new Commit(NAME, generation(), List.of(next), Optional.empty());
+    var next = state().offsetOf(key).next(7, Optional.of(SourcePositions.payloadOf(offset)));
+    return new Commit(NAME, buildNumber(), List.of(next), Optional.empty());
   }
 
   private RetireInstance retirementOf(String key) {
-    return new RetireInstance(NAME, generation(), key, state().offsetOf(key).revision());
+    return new RetireInstance(NAME, buildNumber(), key, state().offsetOf(key).revision());
   }
 
   private List<Hold> holds() {

@@ -10,9 +10,9 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.projection.state.Skip;
-import io.pekkoraft.internal.projection.state.Skip.Reason;
-import io.pekkoraft.internal.projection.state.Skips;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SkipRecord.Reason;
+import io.pekkoraft.internal.projection.state.SkipSummary;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import java.util.List;
 import java.util.Optional;
@@ -32,20 +32,20 @@ class SkipRulesTest {
     group.execute(new Register(NAME, 0, "a", Optional.of(List.of()), List.of()));
   }
 
-  private static Skip skip(Object offset, Reason reason) {
-    return new Skip("a", offset.toString(), reason, "java.io.IOException", 5);
+  private static SkipRecord skip(Object offset, Reason reason) {
+    return new SkipRecord("a", offset.toString(), reason, "java.io.IOException", 5);
   }
 
-  private static Commit commit(String name, long revision, Skip skip) {
+  private static Commit commit(String name, long revision, SkipRecord skip) {
     var offset = new StoredOffset("a", false, revision, 1, Optional.empty());
     return new Commit(name, 0, List.of(offset), Optional.empty(), List.of(skip));
   }
 
-  private Skips summaryOf(String name) {
+  private SkipSummary summaryOf(String name) {
     return group.execute(new ReadProjection(name, Optional.empty(), false)).skips();
   }
 
-  private List<Skip> list() {
+  private List<SkipRecord> list() {
     return group.execute(new ReadSkips(NAME, 0));
   }
 
@@ -68,14 +68,14 @@ class SkipRulesTest {
   @DisplayName("a skip that the list has no room for is counted as unlisted")
   void bound() {
 
-    for (var number = 1; number <= Skips.MAX_LISTED; number++) {
+    for (var number = 1; number <= SkipSummary.MAX_LISTED; number++) {
       group.execute(commit(NAME, number, skip(number, Reason.STRATEGY)));
     }
     assertThat(summaryOf(NAME).hasUnlisted()).isFalse();
-    group.execute(commit(NAME, Skips.MAX_LISTED + 1, skip(0, Reason.STRATEGY)));
+    group.execute(commit(NAME, SkipSummary.MAX_LISTED + 1, skip(0, Reason.STRATEGY)));
 
-    assertThat(list()).hasSize(Skips.MAX_LISTED);
-    assertThat(summaryOf(NAME).count()).isEqualTo(Skips.MAX_LISTED + 1);
+    assertThat(list()).hasSize(SkipSummary.MAX_LISTED);
+    assertThat(summaryOf(NAME).count()).isEqualTo(SkipSummary.MAX_LISTED + 1);
     assertThat(summaryOf(NAME).hasUnlisted()).isTrue();
   }
 
@@ -118,14 +118,14 @@ class SkipRulesTest {
 
   @Test
   @DisplayName("a new generation has no skips, and takes no late order")
-  void newGeneration() {
+  void newBuild() {
 
     group.execute(commit(NAME, 1, skip(7, Reason.MOVED)));
 
     group.execute(new Clear(NAME, 0, /* drops= */ false));
 
     assertThat(group.execute(new OrderSkip(NAME, 0, "a", "8"))).isFalse();
-    assertThat(summaryOf(NAME)).isEqualTo(Skips.NONE);
+    assertThat(summaryOf(NAME)).isEqualTo(SkipSummary.NONE);
     assertThat(list()).isEmpty();
   }
 }

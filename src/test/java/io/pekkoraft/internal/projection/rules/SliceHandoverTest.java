@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
@@ -13,6 +12,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.SliceHandover;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
@@ -62,7 +62,7 @@ class SliceHandoverTest {
   }
 
   private Commit prepare(String key, long offset) {
-    return prepare(key, RUN, Optional.of(Positions.payloadOf(offset)));
+    return prepare(key, RUN, Optional.of(SourcePositions.payloadOf(offset)));
   }
 
   private void process(String key, long offset) {
@@ -78,7 +78,7 @@ class SliceHandoverTest {
 
   /** Each as "slices instance offset". */
   private List<String> positions() {
-    return Positions.of(state()).stream()
+    return SourcePositions.of(state()).stream()
         .sorted(Comparator.comparing(it -> it.feed().minSlice()))
         .map(
             it ->
@@ -99,7 +99,7 @@ class SliceHandoverTest {
     takeOver("all", slices(0, 1023));
 
     assertThat(positions()).containsExactly("0-511 all 70", "512-1023 all 90");
-    assertThat(state().offsetOf("all").value()).contains(Positions.payloadOf(70));
+    assertThat(state().offsetOf("all").value()).contains(SourcePositions.payloadOf(70));
     assertThat(state().instanceOrNew("a").isRetired()).isTrue();
     process("all", 80);
     assertThat(positions()).containsExactly("0-511 all 80", "512-1023 all 90");
@@ -200,9 +200,9 @@ class SliceHandoverTest {
     halvesAt(70, 90);
     takeOver("all", slices(0, 1023));
 
-    group.execute(prepare("all", OPERATOR, Optional.of(Positions.payloadOf(75))));
+    group.execute(prepare("all", OPERATOR, Optional.of(SourcePositions.payloadOf(75))));
     assertThat(positions()).containsExactly("0-511 all 75", "512-1023 all 90");
-    group.execute(prepare("all", OPERATOR, Optional.of(Positions.payloadOf(60))));
+    group.execute(prepare("all", OPERATOR, Optional.of(SourcePositions.payloadOf(60))));
     assertThat(positions()).containsExactly("0-511 all 60", "512-1023 all 60");
     assertThatThrownBy(() -> group.execute(prepare("a", OPERATOR, Optional.empty())))
         .hasMessageContaining("other instances own slices");
@@ -269,7 +269,8 @@ class SliceHandoverTest {
       } else if (action == 1) {
         claim(key);
       } else if (!state().instanceOrNew(key).readShares().isEmpty()) {
-        var from = state().offsetOf(key).value().map(it -> Positions.numberOf(it).orElseThrow());
+        var from =
+            state().offsetOf(key).value().map(it -> SourcePositions.numberOf(it).orElseThrow());
         var to = from.orElse(0L) + random.nextInt(step);
         for (var share : state().instanceOrNew(key).readShares()) {
           for (var eighth : eighthsOf(share.feed())) {
@@ -280,7 +281,7 @@ class SliceHandoverTest {
         process(key, to);
       }
 
-      var positions = Positions.of(state());
+      var positions = SourcePositions.of(state());
       assertThat(positions.stream().mapToInt(it -> eighthsOf(it.feed()).length).sum()).isEqualTo(8);
       for (var position : positions) {
         for (var eighth : eighthsOf(position.feed())) {

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.projection.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
@@ -16,6 +15,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.state.RowRange;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.projection.state.ViewState.Reservation;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
@@ -121,7 +121,7 @@ class ViewChangeTest {
                         : TestRows.put("" + row, ("" + revision).repeat(4000), "v" + revision))
             .toList();
     var offset =
-        new StoredOffset("k", false, revision, 7, Optional.of(Positions.payloadOf(revision)));
+        new StoredOffset("k", false, revision, 7, Optional.of(SourcePositions.payloadOf(revision)));
     return commit(List.of(offset), List.of(), changes);
   }
 
@@ -234,6 +234,6 @@ class ViewChangeTest {
     var cuts = afterEachBatch(largeCommit(2));
 
     assertThat(cuts.subList(0, cuts.size() - 1))
-        .allMatch(it -> StoredGeneration.list(it).get(0).offsetOf("k").revision() == 1);
+        .allMatch(it -> StoredBuild.list(it).get(0).offsetOf("k").revision() == 1);
   }
 }

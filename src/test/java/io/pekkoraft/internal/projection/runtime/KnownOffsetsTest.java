@@ -3,12 +3,12 @@ package io.pekkoraft.internal.projection.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Header;
 import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
 import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,8 +29,8 @@ class KnownOffsetsTest {
 
   private static KnownOffsets ofRun(boolean isExact) {
     return new KnownOffsets(
-        offset -> Positions.payloadOf((Long) offset),
-        payload -> Positions.numberOf(payload).orElseThrow(),
+        offset -> SourcePositions.payloadOf((Long) offset),
+        payload -> SourcePositions.numberOf(payload).orElseThrow(),
         "1",
         isExact);
   }
@@ -42,7 +42,7 @@ class KnownOffsetsTest {
 
   private static ProjectionState stored(long offset, long revision, long run) {
     var partition =
-        new StoredOffset("a", true, revision, run, Optional.of(Positions.payloadOf(offset)));
+        new StoredOffset("a", true, revision, run, Optional.of(SourcePositions.payloadOf(offset)));
     var header = new Header(1, Origin.CREATED, new Pause(false, 0));
     return new ProjectionState("p", header, Optional.empty(), List.of(), List.of(partition));
   }

@@ -36,8 +36,9 @@ class SourceOrderTest {
     return query;
   }
 
-  private Received<Object> received(Object envelope, Object offset, boolean isPlaceToResume) {
-    return new Received<>(
+  private ReceivedEnvelope<Object> received(
+      Object envelope, Object offset, boolean isPlaceToResume) {
+    return new ReceivedEnvelope<>(
         envelope, offset, envelopes++, isPlaceToResume, Optional.empty(), 0, Optional.empty());
   }
 

@@ -31,10 +31,10 @@ class RebuildRulesTest {
     return new Feed(Feed.Kind.EVENTS_BY_TYPE, type, min, max);
   }
 
-  private void start(long generation, Feed feed, String... indexes) {
+  private void start(long buildNumber, Feed feed, String... indexes) {
     var key = feed.name() + feed.minSlice();
     group.execute(
-        new Register(NAME, generation, key, Optional.of(List.of(indexes)), List.of(feed)));
+        new Register(NAME, buildNumber, key, Optional.of(List.of(indexes)), List.of(feed)));
   }
 
   private void beginRebuild() {

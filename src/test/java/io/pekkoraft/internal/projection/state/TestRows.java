@@ -37,7 +37,7 @@ public final class TestRows {
 
   /** Moves the offset of the instance that {@link #register} starts. */
   public static Commit processedTo(String view, long offset) {
-    var value = Optional.of(Positions.payloadOf(offset));
+    var value = Optional.of(SourcePositions.payloadOf(offset));
     var stored = new ProjectionState.StoredOffset("k", false, Commit.ANY_REVISION, 0, value);
     return new Commit(view, 0, List.of(stored), Optional.empty());
   }

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.projection.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
@@ -63,7 +63,7 @@ class LoadedRowsTest {
       var misses = new Misses();
       misses.add(range, ROWS);
       while (loaded.lacks(misses)) {
-        Stages.await(loaded.fetch(misses)).run();
+        CompletionStages.await(loaded.fetch(misses)).run();
       }
       assertThat(range.matches).isNotEmpty();
       matches += range.matches.size();

@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Registration;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.projection.view.HandlerCall.Step;
 import io.pekkoraft.internal.store.EventRequest;
@@ -101,12 +101,12 @@ class LocalReadsTest {
     private final long run;
     private StoredOffset offset;
 
-    Instance(String key, View<String> view, long generation) {
+    Instance(String key, View<String> view, long buildNumber) {
       var indexes = Optional.of(ViewWriter.indexIdsOf(view));
       var release = ViewWriter.releaseOf(view);
       var tables = ViewWriter.tablesOf(view);
       var register =
-          new Register(view.name(), generation, key, indexes, List.of(), release, tables);
+          new Register(view.name(), buildNumber, key, indexes, List.of(), release, tables);
       this.run = leader.execute(register).run();
       this.offset = StoredOffset.initial(key, false);
       // With this limit, only the leader finds a large row too large.
@@ -115,16 +115,17 @@ class LocalReadsTest {
       var codec = new ViewCodec(new MemoryView.Values(new PayloadCodec(kit.system())), view);
       this.writer =
           new ViewWriter(
-              kit.system(), new InstanceRun(stored, key, generation, registration), codec);
+              kit.system(), new InstanceRun(stored, key, buildNumber, registration), codec);
     }
 
     /** Returns the failure that the recovery strategy would get. */
     Optional<Throwable> attempt(Consumer<TableCall<String>> handler) {
       requests.clear();
-      var next = List.of(offset.next(run, Optional.of(Positions.payloadOf(offset.revision()))));
+      var next =
+          List.of(offset.next(run, Optional.of(SourcePositions.payloadOf(offset.revision()))));
       Step step = call -> handler.accept(TableCall.of(call));
       var result =
-          Stages.await(
+          CompletionStages.await(
               writer.commitSome(
                   List.of(step), count -> next.subList(0, count), count -> List.of()));
       result.offsets().forEach(stored -> offset = stored);

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.projection.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Registration;
@@ -70,7 +70,7 @@ class RowBufferTest {
     var result =
         new ViewWriter(kit.system(), new InstanceRun(stored, instance, 0, registration), codec)
             .commitSome(steps, count -> List.of(), count -> List.of());
-    assertThat(Stages.await(result).failure()).isEmpty();
+    assertThat(CompletionStages.await(result).failure()).isEmpty();
   }
 
   @Test
@@ -86,7 +86,8 @@ class RowBufferTest {
         new ViewWriter(kit.system(), run, codec)
             .commitSome(List.of(step), count -> List.of(), count -> List.of());
 
-    assertThat(Stages.await(result).failure()).containsInstanceOf(RowFault.Unstorable.class);
+    assertThat(CompletionStages.await(result).failure())
+        .containsInstanceOf(RowFault.Unstorable.class);
     assertThat(group.lastBatch()).isZero();
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.projection.state.Gap;
+import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
@@ -15,6 +15,7 @@ import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
 import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.projection.state.TestRows;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
@@ -23,7 +24,6 @@ import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.InMemoryClient;
 import io.pekkoraft.internal.store.TestEvents;
 import java.time.Duration;
@@ -41,12 +41,12 @@ class SourceStartsTest {
   private static final int SLICE = Slices.sliceOf(ID);
   private static final Feed OWN = new Feed(Kind.EVENTS_BY_TYPE, "Cart", SLICE, Slices.COUNT - 1);
   private static final Feed OTHER = new Feed(Kind.EVENTS_BY_TYPE, "Cart", 0, SLICE - 1);
-  private static final Gaps.Beginning FROM_SCRATCH = new Gaps.Beginning(true, false);
-  private static final Gaps.Beginning ACCEPTING = new Gaps.Beginning(true, true);
+  private static final GapDetector.Beginning FROM_SCRATCH = new GapDetector.Beginning(true, false);
+  private static final GapDetector.Beginning ACCEPTING = new GapDetector.Beginning(true, true);
 
   private final InMemoryClient store = new InMemoryClient();
   private final StoredProjection stored = new StoredProjection("v", store, Duration.ZERO);
-  private final Gaps gaps = new Gaps(stored, 0);
+  private final GapDetector gaps = new GapDetector(stored, 0);
 
   private static Feed tag(String name) {
     return new Feed(Kind.EVENTS_BY_TAG, name);
@@ -65,7 +65,7 @@ class SourceStartsTest {
   }
 
   /** The steps of a run up to its first read. The result is the start of the source. */
-  private CompletableFuture<Long> begin(String key, Feed feed, Gaps.Beginning beginning) {
+  private CompletableFuture<Long> begin(String key, Feed feed, GapDetector.Beginning beginning) {
     register(key);
     return now(
         gaps.admit(state(), key, feed, beginning)
@@ -94,7 +94,7 @@ class SourceStartsTest {
   }
 
   private void forceSweep() {
-    store.group.execute(new Sweep(ID, Optional.of(Holds.EXPIRED)));
+    store.group.execute(new Sweep(ID, Optional.of(DeletionHolds.EXPIRED)));
   }
 
   private boolean lacksEvents() {
@@ -142,7 +142,8 @@ class SourceStartsTest {
     assertThat(store.group.execute(new Fetch(0, OWN, 0).forProjection(start)).entries()).hasSize(1);
 
     store.group.execute(
-        new FixStart("v", 0, new Gap.Start(OWN.inAllSlices(), store.end()), SourceStarts.PENDING));
+        new FixStart(
+            "v", 0, new ProjectionGap.Start(OWN.inAllSlices(), store.end()), SourceStarts.PENDING));
     assertThat(state().gap().starts()).as("after a late request").hasSize(1);
   }
 
@@ -182,7 +183,7 @@ class SourceStartsTest {
     assertThat(SourceStarts.isFromScratch(Origin.REBUILT, true, true)).isTrue();
     assertThat(SourceStarts.isFromScratch(Origin.CREATED, false, false)).isTrue();
     writeAndRemove();
-    var continuing = new Gaps.Beginning(/* isFromScratch= */ false, /* acceptsGap= */ false);
+    var continuing = new GapDetector.Beginning(/* isFromScratch= */ false, /* acceptsGap= */ false);
 
     assertThat(begin("own", OWN, continuing)).isCompletedExceptionally();
     assertThat(begin("other", OTHER, continuing)).isCompletedWithValue(SourceStarts.BEGINNING);
@@ -268,7 +269,7 @@ class SourceStartsTest {
     assertThat(begin("successor", OWN, ACCEPTING)).isCompleted();
     assertThat(read()).isCompleted();
 
-    store.group.execute(new RecordRejection("v", 0, new Gap.Rejection("own", OWN)));
+    store.group.execute(new RecordRejection("v", 0, new ProjectionGap.Rejection("own", OWN)));
     assertThat(read()).isCompleted();
   }
 
@@ -281,7 +282,7 @@ class SourceStartsTest {
     begin("own", OWN, ACCEPTING);
     register("orders");
     var orders = new Feed(Kind.EVENTS_BY_TYPE, "Order");
-    store.group.execute(new RecordRejection("v", 0, new Gap.Rejection("orders", orders)));
+    store.group.execute(new RecordRejection("v", 0, new ProjectionGap.Rejection("orders", orders)));
     assertThat(read()).isCompletedExceptionally();
 
     store.group.execute(new RetireInstance("v", 0, "orders", 0));

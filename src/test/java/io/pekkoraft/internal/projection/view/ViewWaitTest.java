@@ -4,10 +4,9 @@ import static io.pekkoraft.internal.store.writer.QueueBudget.MAX_WAITING_READERS
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild.Step;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
@@ -16,7 +15,9 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionState;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SourcePositions;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -25,7 +26,6 @@ import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.writer.ScriptedStore;
@@ -57,7 +57,7 @@ class ViewWaitTest implements TestClient {
   private final StoredProjection stored = new StoredProjection(VIEW, this, Duration.ZERO);
 
   /** In which the instances start and commit. */
-  private long generation;
+  private long buildNumber;
 
   int groups() {
     return 4;
@@ -75,7 +75,8 @@ class ViewWaitTest implements TestClient {
     store
         .ask(request, timeout)
         .whenComplete(
-            (result, failure) -> replies.add(() -> Ask.completing(reply).accept(result, failure)));
+            (result, failure) ->
+                replies.add(() -> LocalAsk.completing(reply).accept(result, failure)));
     return reply;
   }
 
@@ -100,25 +101,25 @@ class ViewWaitTest implements TestClient {
   }
 
   private void start(String key, Feed... feeds) {
-    execute(new Register(VIEW, generation, key, Optional.of(List.of()), List.of(feeds)));
+    execute(new Register(VIEW, buildNumber, key, Optional.of(List.of()), List.of(feeds)));
   }
 
   private void startTag(String tag) {
     start(tag, new Feed(Kind.EVENTS_BY_TAG, tag));
   }
 
-  private void commit(String key, long offset, Skip... skips) {
-    var next = state().offsetOf(key).next(1, Optional.of(Positions.payloadOf(offset)));
-    execute(new Commit(VIEW, generation, List.of(next), Optional.empty(), List.of(skips)));
+  private void commit(String key, long offset, SkipRecord... skips) {
+    var next = state().offsetOf(key).next(1, Optional.of(SourcePositions.payloadOf(offset)));
+    execute(new Commit(VIEW, buildNumber, List.of(next), Optional.empty(), List.of(skips)));
   }
 
   private ProjectionState state() {
-    return execute(new ReadProjection(VIEW, Optional.empty(), false)).in(generation).orElseThrow();
+    return execute(new ReadProjection(VIEW, Optional.empty(), false)).in(buildNumber).orElseThrow();
   }
 
   private void deleteAndSweep(String id, long toNumber) {
     execute(new DeleteEvents(id, toNumber));
-    execute(new Sweep(id, Optional.of(Holds.EXPIRED)));
+    execute(new Sweep(id, Optional.of(DeletionHolds.EXPIRED)));
   }
 
   private ViewWait awaitEvent(String id, long number) {
@@ -378,7 +379,7 @@ class ViewWaitTest implements TestClient {
     var offset = write(ORDER, 2, "a");
     var wait = awaitEvent(ORDER, 2);
 
-    commit("a", offset, new Skip("a", "" + offset, Skip.Reason.STRATEGY, "Error", 1));
+    commit("a", offset, new SkipRecord("a", "" + offset, SkipRecord.Reason.STRATEGY, "Error", 1));
     write(ORDER, 3, "a");
     commit("a", write("Order|2", 1, "a"));
 
@@ -523,13 +524,13 @@ class ViewWaitTest implements TestClient {
     var second = write(ORDER, 2, "b");
     var waits = List.of(awaitEvent(ORDER, 2), awaitCurrent("a", "b"));
 
-    generation = 1;
-    execute(new ChangeRebuild(VIEW, generation, Step.BEGIN));
+    buildNumber = 1;
+    execute(new ChangeRebuild(VIEW, buildNumber, Step.BEGIN));
     startTag("a");
     startTag("b");
     commit("b", second);
-    execute(new ChangeRebuild(VIEW, generation, Step.FREEZE));
-    execute(new ChangeRebuild(VIEW, generation, Step.SWITCH));
+    execute(new ChangeRebuild(VIEW, buildNumber, Step.FREEZE));
+    execute(new ChangeRebuild(VIEW, buildNumber, Step.SWITCH));
     assertThat(waits).allSatisfy(it -> assertThat(it.result).isNotDone());
 
     commit("a", first);
@@ -570,12 +571,12 @@ class ViewWaitTest implements TestClient {
 
   private CompletableFuture<?> admit(String key, Feed feed) {
     var admitted =
-        new Gaps(stored, generation)
+        new GapDetector(stored, buildNumber)
             .admit(
                 state(),
                 key,
                 feed,
-                new Gaps.Beginning(/* isFromScratch= */ true, /* acceptsGap= */ false));
+                new GapDetector.Beginning(/* isFromScratch= */ true, /* acceptsGap= */ false));
     settle();
     return admitted.toCompletableFuture();
   }

@@ -51,7 +51,7 @@ abstract class ArchiveFixture {
     return cluster.archiver().status();
   }
 
-  Catalog catalog() {
+  ArchiveCatalog catalog() {
     return cluster.archiver().archiver.status().confirmed().orElseThrow();
   }
 
@@ -79,7 +79,7 @@ abstract class ArchiveFixture {
   /** The segment that has the last write so far. */
   String lastSegmentWithWrite() {
     return store.named("segment-").stream()
-        .filter(name -> !cluster.archive.segment(name).segment().stamps().isEmpty())
+        .filter(name -> !cluster.archive.segment(name).segment().writeMarkers().isEmpty())
         .reduce((older, newer) -> newer)
         .orElseThrow();
   }

@@ -336,7 +336,7 @@ class ArchiveInDirectoryTest {
         () ->
             NewestSegment.search(Archive.at(archive.toString()))
                 .catalog()
-                .flatMap(Catalog::currentChain)
+                .flatMap(ArchiveCatalog::currentChain)
                 .filter(it -> !it.base().folder().equals(first.folder()))
                 .isPresent());
     assertThat(Archive.at(archive.toString()).planner().verify(progress -> {})).hasSize(1);

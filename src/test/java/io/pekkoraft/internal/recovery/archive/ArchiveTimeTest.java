@@ -212,7 +212,7 @@ class ArchiveTimeTest extends ArchiveFixture {
       var reading = new ClockReading(5000L * number, number <= 10 || number % 2 == 0);
       var round =
           new TrustedTimes.RoundTimes(Optional.of(reading), reading.millis(), 0, Optional.empty());
-      times = times.after(number, Segment.empty(0, List.of()), round);
+      times = times.after(number, ArchiveSegment.empty(0, List.of()), round);
     }
 
     assertThat(times.ranges()).hasSize(TrustedTimes.MAX_RANGES);

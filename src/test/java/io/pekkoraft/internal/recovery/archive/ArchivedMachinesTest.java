@@ -117,7 +117,7 @@ class ArchivedMachinesTest extends ArchiveFixture {
   }
 
   /** Fails more often than a reader looks ahead for the next set. */
-  private void failRepeatedly(Catalog latest) {
+  private void failRepeatedly(ArchiveCatalog latest) {
     for (var attempt = 0; attempt < 6; attempt++) {
       var files = ModelBackup.ofMachines(cluster.now().plusMillis(attempt), BOTH, List.of());
       assertThatThrownBy(() -> uploader.store(latest, files, size -> {}))

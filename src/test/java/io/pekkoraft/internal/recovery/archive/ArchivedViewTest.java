@@ -83,7 +83,7 @@ class ArchivedViewTest {
    */
   private List<Instant> project() {
     var instants = new ArrayList<Instant>();
-    var generation = cluster.run(readState()).header().generation();
+    var generation = cluster.run(readState()).header().buildNumber();
     cluster.run(new Register(VIEW, generation, INSTANCE, Optional.of(List.of(INDEX)), List.of()));
     for (var round = 0; round < ROUNDS; round++) {
       cluster.run(anyEvents());
@@ -95,7 +95,11 @@ class ArchivedViewTest {
       IntStream.range(0, 3).forEach(i -> cluster.submit(anyEvents()));
       for (var group : cluster.groups()) {
         while (group.commit()) {}
-        group.log().forEach(batch -> batch.stamps().forEach(stamp -> writes.add(stamp.last())));
+        group
+            .log()
+            .forEach(
+                batch ->
+                    batch.writeMarkers().forEach(writeMarker -> writes.add(writeMarker.last())));
       }
       assertThat(outcome).isCompletedWithValue(Outcome.COMMITTED);
       cluster.pass(Duration.ofMillis(5));
@@ -129,7 +133,7 @@ class ArchivedViewTest {
     }
     return new Commit(
         VIEW,
-        state.header().generation(),
+        state.header().buildNumber(),
         List.of(offsetIn(state).next(1, payload(last))),
         Optional.of(
             new Transaction(

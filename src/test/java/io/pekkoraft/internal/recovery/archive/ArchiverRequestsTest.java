@@ -35,7 +35,7 @@ class ArchiverRequestsTest extends ArchiveFixture {
     assertThat(status().problem()).isPresent();
   }
 
-  private int eventsIn(Catalog catalog) {
+  private int eventsIn(ArchiveCatalog catalog) {
     return eventsAt(new RestorePoint.AtOffset(catalog.end().offset()));
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.backup.ScratchArea;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.TestEvents;
@@ -154,7 +154,7 @@ class DrillTest extends ArchiveFixture {
     var isInterrupted = new AtomicBoolean();
     var restore =
         new ScratchRestore(
-            new Scratch(cluster.disk, Path.of("/scratch"), bytes -> {}),
+            new ScratchArea(cluster.disk, Path.of("/scratch"), bytes -> {}),
             progress -> {
               if (isInterrupted.get()) {
                 throw new CancellationException();

@@ -8,7 +8,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.cluster.placement.node.PlacementFiles;
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.group.OfflineNode;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
@@ -56,7 +56,7 @@ class LocalRestoreTest extends StandbyFixture {
     var restore = restore(names);
     try {
       while (!isDue.getAsBoolean()) {
-        if (restore.step().equals(Job.Next.END)) {
+        if (restore.step().equals(BackgroundJob.Next.END)) {
           return true;
         }
       }
@@ -401,7 +401,7 @@ class LocalRestoreTest extends StandbyFixture {
     var environment = new Standby.Environment(files, clock, Runnable::run, line -> {}, progress);
     var standby = new Standby(source.get(), coordination(), options, environment);
     try {
-      for (var steps = 0; !standby.step().equals(Job.Next.END); steps++) {
+      for (var steps = 0; !standby.step().equals(BackgroundJob.Next.END); steps++) {
         assertThat(steps).isLessThan(1000);
       }
     } finally {

@@ -7,13 +7,13 @@ import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
-import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
-import io.pekkoraft.internal.recovery.backup.Scratch;
+import io.pekkoraft.internal.recovery.backup.ScratchArea;
 import io.pekkoraft.internal.recovery.backup.StagedGroups;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import io.pekkoraft.internal.store.EventRequest;
@@ -22,11 +22,11 @@ import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.ReadHandle;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.store.writer.HybridClock;
 import io.pekkoraft.internal.store.writer.LoggedGroup;
@@ -155,7 +155,7 @@ final class ModelCluster {
       return position(logged.log().size());
     }
 
-    Backlog.Page page(BatchPosition start, int maxBytes) {
+    RetainedBatches.Page page(BatchPosition start, int maxBytes) {
       var log = logged.log();
       var after = (int) start.batch();
       var end = after;
@@ -164,7 +164,7 @@ final class ModelCluster {
           end++) {
         size += log.get(end).size();
       }
-      return new Backlog.Page(List.copyOf(log.subList(after, end)), position(end).digest());
+      return new RetainedBatches.Page(List.copyOf(log.subList(after, end)), position(end).digest());
     }
   }
 
@@ -246,8 +246,8 @@ final class ModelCluster {
     HybridClock offsets;
     Archiver archiver;
     private BackgroundTasks backgroundTasks;
-    private Schedule rounds;
-    private Schedule runs;
+    private RetrySchedule rounds;
+    private RetrySchedule runs;
     private long startMicros;
     private Optional<String> problem;
 
@@ -270,8 +270,8 @@ final class ModelCluster {
               new LastSeenSegment.Identity(List.of(name), path),
               saved,
               it -> saved = Optional.of(it));
-      rounds = new Schedule("segments", NEVER, 1, nanoTime);
-      runs = new Schedule("bases", NEVER, 1, nanoTime);
+      rounds = new RetrySchedule("segments", NEVER, 1, nanoTime);
+      runs = new RetrySchedule("bases", NEVER, 1, nanoTime);
       archiver =
           new Archiver(
               archive,
@@ -320,19 +320,20 @@ final class ModelCluster {
     /** With the rounds that they ask for. If such a round fails, they go on at the next call. */
     void runBackgroundTasks() {
       runs.hurry();
-      Job.Next next;
+      BackgroundJob.Next next;
       do {
         next = backgroundTasks.step();
-        if (next instanceof Job.Next.When && !canGoOn(next)) {
+        if (next instanceof BackgroundJob.Next.When && !canGoOn(next)) {
           runDueRounds();
         }
       } while (canGoOn(next));
       note(runs.failure());
     }
 
-    private static boolean canGoOn(Job.Next next) {
-      return next.equals(Job.Next.NOW)
-          || next instanceof Job.Next.When when && when.stage().toCompletableFuture().isDone();
+    private static boolean canGoOn(BackgroundJob.Next next) {
+      return next.equals(BackgroundJob.Next.NOW)
+          || next instanceof BackgroundJob.Next.When when
+              && when.stage().toCompletableFuture().isDone();
     }
 
     private void note(Optional<Throwable> failure) {
@@ -429,7 +430,8 @@ final class ModelCluster {
   }
 
   ScratchRestore scratchRestore() {
-    return new ScratchRestore(new Scratch(disk, Path.of("/scratch"), requireRoom), progress -> {});
+    return new ScratchRestore(
+        new ScratchArea(disk, Path.of("/scratch"), requireRoom), progress -> {});
   }
 
   /** Runs a restore drill, as the command line does, and returns its failure. */

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -20,7 +20,7 @@ class OffloadedJobTest {
   private final CompletableFuture<Void> locationAnswers = new CompletableFuture<>();
 
   /** Its first step hangs on the location. It ends at the first step after a request. */
-  private final class HangingJob implements Job {
+  private final class HangingJob implements BackgroundJob {
     @Override
     public Next step() {
       var isLast = events.contains("request");

@@ -7,13 +7,13 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.cluster.placement.node.PlacementFiles;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
-import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
-import io.pekkoraft.internal.recovery.standby.Coordination;
 import io.pekkoraft.internal.recovery.standby.Promotion;
 import io.pekkoraft.internal.recovery.standby.Standby;
+import io.pekkoraft.internal.recovery.standby.StandbyCoordination;
 import io.pekkoraft.internal.recovery.standby.StandbyStatus;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.NewStore;
@@ -93,12 +93,12 @@ abstract class StandbyFixture extends ArchiveFixture {
 
     /** Returns whether the next step is due at once. */
     boolean step() {
-      var next = process == null ? Job.Next.IDLE : process.step();
-      if (next.equals(Job.Next.END)) {
+      var next = process == null ? BackgroundJob.Next.IDLE : process.step();
+      if (next.equals(BackgroundJob.Next.END)) {
         hasEnded = true;
         close();
       }
-      return next.equals(Job.Next.NOW);
+      return next.equals(BackgroundJob.Next.NOW);
     }
 
     void work() {
@@ -182,8 +182,8 @@ abstract class StandbyFixture extends ArchiveFixture {
     nodes.forEach(Node::close);
   }
 
-  Coordination coordination() {
-    return new Coordination(new DirectoryStore(directory.resolve("coordination")));
+  StandbyCoordination coordination() {
+    return new StandbyCoordination(new DirectoryStore(directory.resolve("coordination")));
   }
 
   /** Starts n1, n2 and so on, in the zones a, b, c, a and so on, and lets them catch up. */
@@ -251,7 +251,7 @@ abstract class StandbyFixture extends ArchiveFixture {
   }
 
   /** The nodes take steps only while it waits for them. */
-  Coordination.Decision tryToPromote(boolean isForced) {
+  StandbyCoordination.Decision tryToPromote(boolean isForced) {
     Runnable pause =
         () -> {
           cluster.pass(Duration.ofSeconds(1));
@@ -260,7 +260,7 @@ abstract class StandbyFixture extends ArchiveFixture {
     return new Promotion(archive, coordination(), clock, pause).run(isForced);
   }
 
-  Coordination.Decision promote(boolean isForced) {
+  StandbyCoordination.Decision promote(boolean isForced) {
     try {
       var decision = tryToPromote(isForced);
       work();

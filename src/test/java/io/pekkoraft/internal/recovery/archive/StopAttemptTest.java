@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.recovery.archive.ClosingNodes.Progress;
 import java.time.Duration;
 import java.util.List;
@@ -70,7 +70,7 @@ class StopAttemptTest {
     }
 
     @Override
-    public CompletableFuture<List<Report>> close(List<Report> some, Stop stop) {
+    public CompletableFuture<List<Report>> close(List<Report> some, CloseAttempt stop) {
       onClose.run();
       some.forEach(it -> nodes.get(it.peers().get(0)).durableGate.closeFor(stop));
       return completedFuture(some);
@@ -106,14 +106,16 @@ class StopAttemptTest {
   }
 
   /** Returns "waits", "ends", or the failure. */
-  private String run(Job job, CompletableFuture<?> result, Duration limit) {
+  private String run(BackgroundJob job, CompletableFuture<?> result, Duration limit) {
     for (var deadline = nanos + limit.toNanos(); nanos < deadline; ) {
-      if (!(job.step() instanceof Job.Next.After after)) {
+      if (!(job.step() instanceof BackgroundJob.Next.After after)) {
         break;
       }
       nanos += after.delay().toNanos();
     }
-    return result.handle((done, e) -> e == null ? "ends" : Causes.reasonOf(e)).getNow("waits");
+    return result
+        .handle((done, e) -> e == null ? "ends" : ExceptionCauses.reasonOf(e))
+        .getNow("waits");
   }
 
   private String run(StopAttempt attempt) {

@@ -47,7 +47,7 @@ class StoredNamesTest {
   @Test
   @DisplayName("each stored field of a catalog is read, and written under the same name")
   void catalog() {
-    assertKeepsFields(CATALOG, Catalog.class);
+    assertKeepsFields(CATALOG, ArchiveCatalog.class);
   }
 
   @Test

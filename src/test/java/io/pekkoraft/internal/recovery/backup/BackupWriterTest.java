@@ -8,7 +8,7 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
-import io.pekkoraft.internal.recovery.backup.Frame.Kind;
+import io.pekkoraft.internal.recovery.backup.BackupFrame.Kind;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.store.javadsl.Backups;
 import java.io.ByteArrayInputStream;
@@ -49,10 +49,10 @@ class BackupWriterTest {
             Optional.empty());
     var out = new ByteArrayOutputStream();
     Stream.of(
-            Frame.of(Kind.WAITING),
-            new Frame(Kind.MANIFEST, Bytes.wrap(AdminJson.write(manifest))),
-            new Frame(Kind.DATA, Bytes.wrap(new byte[dataBytes])),
-            Frame.of(Kind.END_OF_FILE))
+            BackupFrame.of(Kind.WAITING),
+            new BackupFrame(Kind.MANIFEST, Bytes.wrap(AdminJson.write(manifest))),
+            new BackupFrame(Kind.DATA, Bytes.wrap(new byte[dataBytes])),
+            BackupFrame.of(Kind.END_OF_FILE))
         .forEach(frame -> out.writeBytes(frame.encode().array()));
     return out.toByteArray();
   }
@@ -93,9 +93,9 @@ class BackupWriterTest {
   void restart() {
     var whole = stream(20);
     var unfinished =
-        Arrays.copyOf(whole, whole.length - Frame.of(Kind.END_OF_FILE).encode().limit());
-    var restart = Frame.of(Kind.RESTART).encode().array();
-    var failure = Frame.failure("The read handle is lost.").encode().array();
+        Arrays.copyOf(whole, whole.length - BackupFrame.of(Kind.END_OF_FILE).encode().limit());
+    var restart = BackupFrame.of(Kind.RESTART).encode().array();
+    var failure = BackupFrame.failure("The read handle is lost.").encode().array();
 
     assertThatThrownBy(() -> write(concat(unfinished, restart, unfinished, failure)))
         .hasMessage("The read handle is lost.");

@@ -11,11 +11,11 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.backup.EventGroupFiles.CheckedFile;
 import io.pekkoraft.internal.recovery.backup.EventGroupFiles.LaterBatches;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Checkpoint;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import io.pekkoraft.internal.store.replica.StoredReplica;
 import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import java.time.Instant;
@@ -42,7 +42,7 @@ class EventGroupFilesTest {
         cut,
         after -> {
           var page = RETAINED.stream().skip(after.batch()).limit(2).toList();
-          return completedFuture(new Backlog.Page(page, after.after(page).digest()));
+          return completedFuture(new RetainedBatches.Page(page, after.after(page).digest()));
         });
   }
 
@@ -78,7 +78,7 @@ class EventGroupFilesTest {
   @Test
   @DisplayName("a checkpoint from before the first batch, which has no group id, leads to the cut")
   void emptyGroup() {
-    var page = new Backlog.Page(RETAINED, CHECKPOINT.after(RETAINED).digest());
+    var page = new RetainedBatches.Page(RETAINED, CHECKPOINT.after(RETAINED).digest());
     var batches =
         new LaterBatches(
             new BatchPosition(GroupId.NONE.value(), 0, 0),

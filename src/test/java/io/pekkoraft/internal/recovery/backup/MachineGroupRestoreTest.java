@@ -21,8 +21,8 @@ import io.pekkoraft.Tickets.Ticket;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
@@ -100,7 +100,8 @@ class MachineGroupRestoreTest {
   }
 
   private static List<Ticket> drawFrom(List<RaftGroup> groups) throws Exception {
-    return await(Stages.all(groups.stream().map(group -> group.propose(new Draw())).toList()));
+    return await(
+        CompletionStages.all(groups.stream().map(group -> group.propose(new Draw())).toList()));
   }
 
   @Test

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.recovery.backup;
 
-import io.pekkoraft.internal.recovery.backup.Frame.Kind;
+import io.pekkoraft.internal.recovery.backup.BackupFrame.Kind;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,7 @@ public final class SimulatedBackupStream {
     var files = source.files();
     return source
         .next(files.get(0))
-        .thenAccept(manifest -> add(new Frame(Kind.MANIFEST, manifest)))
+        .thenAccept(manifest -> add(new BackupFrame(Kind.MANIFEST, manifest)))
         .thenCompose(done -> readFiles(files.subList(1, files.size())))
         .whenComplete((bytes, failure) -> source.close());
   }
@@ -46,12 +46,12 @@ public final class SimulatedBackupStream {
         .thenCompose(
             chunk -> {
               var hasEnded = chunk.size() == 0;
-              add(hasEnded ? Frame.of(Kind.END_OF_FILE) : new Frame(Kind.DATA, chunk));
+              add(hasEnded ? BackupFrame.of(Kind.END_OF_FILE) : new BackupFrame(Kind.DATA, chunk));
               return readFiles(hasEnded ? files.subList(1, files.size()) : files);
             });
   }
 
-  private void add(Frame frame) {
+  private void add(BackupFrame frame) {
     frames.writeBytes(frame.encode().array());
   }
 }

@@ -20,7 +20,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
-import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.recovery.archive.Archive;
@@ -232,7 +232,8 @@ class StandbyOverNodesTest {
     assertThat(directory).isEmptyDirectory();
   }
 
-  private Standby open(String node, StoreFiles files, Archive source, Coordination coordination) {
+  private Standby open(
+      String node, StoreFiles files, Archive source, StandbyCoordination coordination) {
     var data = directory.resolve("standby").resolve(node);
     var target = RestoreTarget.of(List.of(data));
     var options =
@@ -243,9 +244,9 @@ class StandbyOverNodesTest {
     return new Standby(source, coordination, options, environment);
   }
 
-  private static Job.Next work(Standby node) {
+  private static BackgroundJob.Next work(Standby node) {
     var next = node.step();
-    while (next.equals(Job.Next.NOW)) {
+    while (next.equals(BackgroundJob.Next.NOW)) {
       next = node.step();
     }
     return next;
@@ -264,7 +265,8 @@ class StandbyOverNodesTest {
           + " its machine group, and the others are refilled")
   void lostArchive() throws Exception {
     var source = Archive.at(archive());
-    var coordination = new Coordination(ObjectStore.at(directory.resolve("agreed").toString()));
+    var coordination =
+        new StandbyCoordination(ObjectStore.at(directory.resolve("agreed").toString()));
     try (var files = new LocalFiles(16 << 20);
         var systems = new PersistenceSystems(directory)) {
       var former = systems.start("former", archiving());
@@ -286,7 +288,7 @@ class StandbyOverNodesTest {
       new Promotion(source, coordination, SystemClock.JDK, pause).run(/* isForced= */ true);
 
       for (var node : standby) {
-        awaitValue(() -> work(node), Job.Next.END::equals);
+        awaitValue(() -> work(node), BackgroundJob.Next.END::equals);
         node.close();
       }
     }
@@ -330,7 +332,7 @@ class StandbyOverNodesTest {
       awaitArchived(former);
       var environment =
           new Standby.Environment(files, SystemClock.JDK, commands, line -> {}, progress -> {});
-      var node = new Standby(source, new Coordination(source.store()), options, environment);
+      var node = new Standby(source, new StandbyCoordination(source.store()), options, environment);
       try {
         await(Notebook.write(former, "Note|1", secret));
         awaitArchived(former);

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
-import io.pekkoraft.internal.projection.state.Gap;
+import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
@@ -40,6 +40,7 @@ import io.pekkoraft.internal.projection.state.RowRange;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.projection.state.ViewState.Reservation;
 import io.pekkoraft.internal.projection.state.WaitGoal;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRequest;
@@ -71,13 +72,12 @@ import io.pekkoraft.internal.store.FeedRequests.NeededEvents;
 import io.pekkoraft.internal.store.FeedSubscription;
 import io.pekkoraft.internal.store.FeedSubscription.Update;
 import io.pekkoraft.internal.store.GroupProgress;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.SourceBacklog;
@@ -98,7 +98,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class RequestFormatTest {
-  private static final Sender SENDER = new Sender(-7, List.of(8L, 9L));
+  private static final RequestSender SENDER = new RequestSender(-7, List.of(8L, 9L));
 
   private final InMemoryEventGroup store =
       new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 42);
@@ -234,8 +234,8 @@ class RequestFormatTest {
                 1, List.of(new NeededEvents(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 2)), true),
             new ChangeRebuild("v", 1, ChangeRebuild.Step.BEGIN),
             new FeedRequests.FindSharedRemoval(1, tag, List.of(tag), 2, 3),
-            new ProjectionRequests.FixStart("v", 0, new Gap.Start(tag, 4), 5),
-            new ProjectionRequests.RecordRejection("v", 0, new Gap.Rejection("k", tag)),
+            new ProjectionRequests.FixStart("v", 0, new ProjectionGap.Start(tag, 4), 5),
+            new ProjectionRequests.RecordRejection("v", 0, new ProjectionGap.Rejection("k", tag)),
             new ProjectionRequests.ListUnswept(1),
             new ProjectionRequests.RecordGap("v", 1, true),
             new ProjectionRequests.ChangeConsent(
@@ -263,9 +263,9 @@ class RequestFormatTest {
   @Test
   @DisplayName("the same holds for the requests about deletions that are held back")
   void goldenFilesOfSweeps() {
-    var hold = new Holds.Hold("v", new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 1);
+    var hold = new DeletionHolds.Hold("v", new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 1);
     assertGolden(
-        new EventRequest.Sweep("A|1", Optional.of(new Holds(List.of(hold), 3, 2))),
+        new EventRequest.Sweep("A|1", Optional.of(new DeletionHolds(List.of(hold), 3, 2))),
         new SweepRequests.Swept(false, List.of("v")));
     assertGolden(
         new SweepRequests.ReadHeld(1, 2, true),
@@ -319,7 +319,7 @@ class RequestFormatTest {
 
   private static Object resultIn(byte[] reply, EventRequest<?> request) {
     var result = new CompletableFuture<Object>();
-    FORMAT.readOutcome(new RecordInput(reply), request, Ask.completing(result));
+    FORMAT.readOutcome(new RecordInput(reply), request, LocalAsk.completing(result));
     return result.join();
   }
 

@@ -24,8 +24,8 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
@@ -50,7 +50,7 @@ import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.ManualHost;
 import io.pekkoraft.internal.store.RecordOutput;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
@@ -137,7 +137,8 @@ class WriterClientTest implements EventTransport, PeerTransport {
   @Override
   public boolean send(PeerId to, ListAttempt list) {
     asked.add(to);
-    var content = ListFormat.writeRequests(FORMAT, 0, list, request -> Sender.LOCAL).toArray();
+    var content =
+        ListFormat.writeRequests(FORMAT, 0, list, request -> RequestSender.LOCAL).toArray();
     var entries = ListFormat.readRequests(FORMAT, content);
     var reply = new ListReply(FORMAT, entries.size(), parts::add, host::execute);
     reply.lastPart.thenAccept(part -> ListFormat.readPart(FORMAT, part.toArray(), list));
@@ -160,7 +161,7 @@ class WriterClientTest implements EventTransport, PeerTransport {
 
   private <R> CompletableFuture<R> ask(EventRequest<R> request, Duration timeout) {
     var result = new CompletableFuture<R>();
-    client.tell(new Call<>(request, now(), timeout, Ask.completing(result)));
+    client.tell(new StoreRequest<>(request, now(), timeout, LocalAsk.completing(result)));
     return result;
   }
 

@@ -19,7 +19,7 @@ import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
-import io.pekkoraft.internal.ops.repair.Cleanup;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -184,7 +184,7 @@ class ClusterPersistenceTest {
     assertThat(ids).hasSize(ENTITIES);
     assertThat(await(EntityReader.of(node).events(ids.get(0), 1, 2))).hasSize(2);
     assertThat(await(notes.delete(ids.get(0)))).isTrue();
-    var all = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Note|");
+    var all = CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, "Note|");
     assertThatThrownBy(() -> await(new Repairs(node).preview(all)))
         .hasMessageContaining("n2 has not said which types it runs");
     Cluster.get(node).down(killed);

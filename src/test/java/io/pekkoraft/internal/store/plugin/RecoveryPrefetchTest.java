@@ -14,7 +14,7 @@ import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.Recover;
-import io.pekkoraft.internal.store.Loaded;
+import io.pekkoraft.internal.store.LoadedEntity;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.SnapshotCriteria;
@@ -68,7 +68,7 @@ class RecoveryPrefetchTest implements TestClient {
             pekko.actor.typed.library-extensions = []
             """);
     system = ActorSystem.create(Behaviors.empty(), "app", ConfigFactory.load(config));
-    Plugins.get(system).connect(this, Long.MAX_VALUE);
+    PluginServices.get(system).connect(this, Long.MAX_VALUE);
   }
 
   @AfterAll
@@ -228,7 +228,7 @@ class RecoveryPrefetchTest implements TestClient {
       FORMAT.readOutcome(
           new RecordInput(reply.toArray()),
           request,
-          (loaded, failure) -> fill.accept((Loaded) loaded));
+          (loaded, failure) -> fill.accept((LoadedEntity) loaded));
     }
 
     assertThat(actors)

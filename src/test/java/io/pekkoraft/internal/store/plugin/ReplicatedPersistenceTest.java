@@ -13,7 +13,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.node.operator.EntityReader;
-import io.pekkoraft.internal.ops.repair.Cleanup;
+import io.pekkoraft.internal.ops.repair.CleanupScope;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
@@ -288,7 +288,8 @@ class ReplicatedPersistenceTest {
     listed.sort(Comparator.naturalOrder());
     assertThat(listed).isEqualTo(ids.subList(1, 4000));
 
-    var all = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Old|").with(RepairOption.RESET_NUMBERS);
+    var all =
+        CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, "Old|").with(RepairOption.RESET_NUMBERS);
     assertThat(
             await(new Repairs(system).cleanUp(all, await(new Repairs(system).preview(all))))
                 .with(RepairReport.Status.DONE))

@@ -50,7 +50,7 @@ class LiveQueriesTest {
 
   /** The readers of one node. A test can hold back their requests, and the store's replies. */
   private final class Node implements TestClient {
-    final Readers readers = new Readers(this, host, Duration.ZERO, budgetBytes);
+    final NodeReaders readers = new NodeReaders(this, host, Duration.ZERO, budgetBytes);
     final List<EventRequest<?>> requests = new ArrayList<>();
     final List<Runnable> delayed = new ArrayList<>();
     Predicate<EventRequest<?>> delays = request -> false;

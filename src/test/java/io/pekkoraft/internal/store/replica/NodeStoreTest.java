@@ -107,7 +107,7 @@ class NodeStoreTest {
       return apply(
           Mutations.builder()
               .delete(new byte[1])
-              .stamp(new Mutations.Stamp(offset, offset, time))
+              .writeMarker(new Mutations.WriteMarker(offset, offset, time))
               .build());
     }
 
@@ -382,7 +382,7 @@ class NodeStoreTest {
   @DisplayName("a replica that can't be opened hides neither its own deletions nor those of others")
   void pendingErasureBesideDamage() {
     new Run("p1").deleteAt(DELETED.plusSeconds(1)).disk.flush();
-    replica("p1").markDamaged(replica("p1").generation(), "it differs", false);
+    replica("p1").markDamaged(replica("p1").databaseNumber(), "it differs", false);
     assertThatThrownBy(replica("p1")::stored).hasMessageContaining("No other node");
     assertThat(store.pendingErasure().orElseThrow().since()).isEqualTo(DELETED.plusSeconds(1));
 
@@ -395,7 +395,7 @@ class NodeStoreTest {
   @DisplayName("an outvoted database is kept across restarts, until it is released")
   void outvoted() {
     new Run("p1").put("a", 1).disk.flush();
-    replica("p1").markDamaged(replica("p1").generation(), "it differs", true);
+    replica("p1").markDamaged(replica("p1").databaseNumber(), "it differs", true);
     store = restart();
     store.quarantine().enableIf(() -> true);
     store.open();
@@ -414,13 +414,13 @@ class NodeStoreTest {
   void lateVerdict() {
     store.quarantine().enableIf(() -> true);
     new Run("p1").put("a", 1).content();
-    var outvoted = replica("p1").generation();
+    var outvoted = replica("p1").databaseNumber();
     replica("p1").markDamaged(outvoted, "it differs", true);
     var next = new Run("p1").put("a", 1);
     next.content();
 
     replica("p1").markDamaged(outvoted, "it differs", true);
-    var current = replica("p1").generation();
+    var current = replica("p1").databaseNumber();
     store.close();
 
     assertThatThrownBy(() -> replica("p1").markDamaged(current, "it differs", true))
@@ -559,7 +559,7 @@ class NodeStoreTest {
   @DisplayName("a damaged replica leaves the time of its deletion, and may have missed older ones")
   void erasureOfDamagedReplica() {
     new Run("p1").deleteAt(DELETED).disk.flush();
-    replica("p1").markDamaged(replica("p1").generation(), "it differs", false);
+    replica("p1").markDamaged(replica("p1").databaseNumber(), "it differs", false);
 
     store.quarantine().enableIf(() -> true);
     store.open();
@@ -571,7 +571,7 @@ class NodeStoreTest {
   @DisplayName("outvoted files keep the deadline of their deletion, and get no earlier one")
   void erasureOfOutvotedReplica() {
     new Run("p1").deleteAt(DELETED).disk.flush();
-    replica("p1").markDamaged(replica("p1").generation(), "it differs", true);
+    replica("p1").markDamaged(replica("p1").databaseNumber(), "it differs", true);
 
     store = restart();
     store.quarantine().enableIf(() -> true);
@@ -595,7 +595,7 @@ class NodeStoreTest {
 
   @Test
   @DisplayName("a replica that returns has a new generation, so the scrub begins at its first key")
-  void generationAfterRemoval() {
+  void databaseNumberAfterRemoval() {
     var micros = new AtomicLong(1000 * DELETED.toEpochMilli());
     clock =
         new SystemClock() {
@@ -606,13 +606,13 @@ class NodeStoreTest {
         };
     store = restart();
     new Run("p1").put("a", 1).disk.flush();
-    var former = replica("p1").generation();
+    var former = replica("p1").databaseNumber();
     store.erase("g", PeerId.of("p1"));
 
     store = restart();
     new Run("p1").put("a", 1).disk.flush();
 
-    assertThat(replica("p1").generation()).isGreaterThan(former);
+    assertThat(replica("p1").databaseNumber()).isGreaterThan(former);
   }
 
   @Test

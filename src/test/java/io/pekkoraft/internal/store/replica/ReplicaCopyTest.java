@@ -136,7 +136,7 @@ class ReplicaCopyTest {
 
   private static Mutations stamped(Mutations.Builder changes) {
     var time = new ClockReading(WRITTEN.toEpochMilli(), true);
-    return changes.stamp(new Mutations.Stamp(1, 1, time)).build();
+    return changes.writeMarker(new Mutations.WriteMarker(1, 1, time)).build();
   }
 
   private static Mutations put(int key, int size) {
@@ -294,7 +294,7 @@ class ReplicaCopyTest {
   void damagedSource() {
     var checkpoint = first.checkpoint();
     var table = checkpoint.files().get(2);
-    var database = SimulatedStore.DIRECTORY.resolve("g.p/" + first.replica.generation());
+    var database = SimulatedStore.DIRECTORY.resolve("g.p/" + first.replica.databaseNumber());
     first.simulated.flipBit(database.resolve(table.name()), 400);
 
     assertThatThrownBy(() -> pull(first, checkpoint, KEYS)).hasMessageContaining("wrong checksum");
@@ -355,12 +355,12 @@ class ReplicaCopyTest {
     var next = first.replica.stored().position();
     first.apply(put(2, 2));
     var page = first.replica.batchesAfter(at, 1);
-    var flipped = new Backlog.Page(List.of(put(3, 1)), page.digest());
+    var flipped = new RetainedBatches.Page(List.of(put(3, 1)), page.digest());
 
     assertThat(receiver.replica.catchUp(next, first.replica.batchesAfter(next, 1))).isFalse();
     assertThatThrownBy(() -> receiver.replica.catchUp(at, flipped)).hasMessageContaining("digest");
     receiver.replica.catchUp(
-        at, new Backlog.Page(flipped.batches(), at.after(flipped.batches()).digest()));
+        at, new RetainedBatches.Page(flipped.batches(), at.after(flipped.batches()).digest()));
     assertThat(receiver.replica.catchUp(next, first.replica.batchesAfter(next, 1))).isFalse();
   }
 
@@ -406,9 +406,9 @@ class ReplicaCopyTest {
   @Test
   @DisplayName("a copy stays one across batches and restarts, until a comparison of it confirms it")
   void copyHasNoVote() {
-    first.replica.confirm(first.replica.generation(), WRITTEN);
+    first.replica.confirm(first.replica.databaseNumber(), WRITTEN);
     finish(first, first.checkpoint());
-    var compared = receiver.replica.generation();
+    var compared = receiver.replica.databaseNumber();
     commit(put(1, 1));
     finish(first, first.checkpoint());
     receiver.replica.confirm(compared, WRITTEN);
@@ -419,7 +419,7 @@ class ReplicaCopyTest {
     assertThat(first.checkpoint().replica().lastScrub()).contains(WRITTEN);
     assertThat(first.replica.stored().isCopy()).isFalse();
     assertThat(receiver.replica.stored().isCopy()).isTrue();
-    receiver.replica.confirm(receiver.replica.generation(), WRITTEN);
+    receiver.replica.confirm(receiver.replica.databaseNumber(), WRITTEN);
     assertThat(receiver.replica.stored().isCopy()).isFalse();
   }
 

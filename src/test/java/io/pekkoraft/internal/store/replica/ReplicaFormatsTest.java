@@ -33,7 +33,7 @@ class ReplicaFormatsTest {
           Mutations.builder().put(new byte[] {1}, new byte[] {2}).delete(new byte[] {3}).build();
       for (var message :
           List.of(
-              new ReplicaCommand.Claim(),
+              new ReplicaCommand.BeginEpoch(),
               new ReplicaCommand.Batch(2, 301, mutations),
               new ReplicaCommand.ReadFence(),
               FENCE)) {
@@ -60,10 +60,10 @@ class ReplicaFormatsTest {
   @Test
   @DisplayName("a page of retained batches with malformed mutations is refused")
   void malformed() {
-    var page = new Backlog.Page(List.of(new Mutations(Bytes.wrap(new byte[] {1, 2}))), 0);
+    var page = new RetainedBatches.Page(List.of(new Mutations(Bytes.wrap(new byte[] {1, 2}))), 0);
     var bytes = Bytes.wrap(RaftCbor.write(page));
 
-    assertThatThrownBy(() -> RaftCbor.read(bytes, Backlog.Page.class))
+    assertThatThrownBy(() -> RaftCbor.read(bytes, RetainedBatches.Page.class))
         .hasMessageContaining("invalid length");
   }
 

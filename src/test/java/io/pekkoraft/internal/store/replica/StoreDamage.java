@@ -23,7 +23,7 @@ public final class StoreDamage {
     try {
       var live = Replica.class.getDeclaredField("live");
       live.setAccessible(true);
-      return ((Generation) ((Optional<?>) live.get(replica)).orElseThrow()).database.engine();
+      return ((LiveDatabase) ((Optional<?>) live.get(replica)).orElseThrow()).database.engine();
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }

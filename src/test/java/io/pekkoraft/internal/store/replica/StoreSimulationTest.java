@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
-import io.pekkoraft.internal.store.writer.FencingStories;
+import io.pekkoraft.internal.store.writer.FencingScenarios;
 import io.pekkoraft.testkit.SimulatedStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ class StoreSimulationTest {
   void chaos() {
     IntStream.iterate(Integer.getInteger("sim.seed", 1), seed -> seed + 1)
         .limit(Integer.getInteger("sim.seeds", 3))
-        .forEach(StoreStories::chaos);
+        .forEach(StoreScenarios::chaos);
   }
 
   @Test
@@ -36,8 +36,8 @@ class StoreSimulationTest {
     var counts =
         IntStream.iterate(Integer.getInteger("sim.seed", 1), seed -> seed + 1)
             .limit(Seeds.count(4))
-            .mapToObj(FencingStories::chaos)
-            .reduce(FencingStories.Counts::plus)
+            .mapToObj(FencingScenarios::chaos)
+            .reduce(FencingScenarios.Counts::plus)
             .orElseThrow();
 
     System.out.println("Fencing: " + counts);
@@ -49,13 +49,13 @@ class StoreSimulationTest {
   @Test
   @DisplayName("batches of outdated writers change nothing")
   void outdatedWriters() {
-    StoreStories.outdatedWriters(1);
+    StoreScenarios.outdatedWriters(1);
   }
 
   @Test
   @DisplayName("a snapshot and the log after it restore what a crash has lost")
   void crashes() {
-    StoreStories.crashesAfterCheckpoints(1);
+    StoreScenarios.crashesAfterCheckpoints(1);
   }
 
   @Test
@@ -63,20 +63,20 @@ class StoreSimulationTest {
       "a follower that has missed discarded entries gets a copy once it has space, and restarts"
           + " from it")
   void copy() {
-    StoreStories.run(
+    StoreScenarios.run(
         1,
-        StoreStories.SHORT_LOG,
-        (cluster, story) -> {
+        StoreScenarios.SHORT_LOG,
+        (cluster, scenario) -> {
           var follower = cluster.others(cluster.awaitLeader()).get(0);
-          story.write(30);
+          scenario.write(30);
           cluster.crash(follower);
           cluster.runFor(Duration.ofSeconds(3));
-          story.write(100);
+          scenario.write(100);
           SimulatedStore.on(cluster.disk(follower)).nearlyFill(Duration.ofSeconds(3));
           cluster.start(follower);
           cluster.runFor(Duration.ofSeconds(2));
-          assertThat(story.replica(follower).whenStored(31)).isNotDone();
-          cluster.await("the copy", story.replica(follower).whenStored(130)::isDone);
+          assertThat(scenario.replica(follower).whenStored(31)).isNotDone();
+          cluster.await("the copy", scenario.replica(follower).whenStored(130)::isDone);
           cluster.awaitAgreement();
           cluster.restart(follower);
         });
@@ -87,26 +87,26 @@ class StoreSimulationTest {
       "a full follower stops no write, gets neither entries nor leadership, and catches up when it"
           + " has room")
   void fullFollower() {
-    for (var log : List.of("", StoreStories.SHORT_LOG)) {
-      StoreStories.run(
+    for (var log : List.of("", StoreScenarios.SHORT_LOG)) {
+      StoreScenarios.run(
           1,
           log,
-          (cluster, story) -> {
+          (cluster, scenario) -> {
             var leader = cluster.awaitLeader();
             var follower = cluster.others(leader).get(0);
             cluster.runFor(Duration.ofSeconds(2));
             SimulatedStore.on(cluster.disk(follower)).nearlyFill(Duration.ofMinutes(1));
-            story.write(100);
+            scenario.write(100);
 
             cluster.runFor(Duration.ofSeconds(5));
 
-            assertThat(story.replica(leader).writeRefusal()).isEmpty();
-            assertThat(story.replica(follower).whenStored(5)).isNotDone();
+            assertThat(scenario.replica(leader).writeRefusal()).isEmpty();
+            assertThat(scenario.replica(follower).whenStored(5)).isNotDone();
             assertThat(cluster.status(follower).orElseThrow().hasCaughtUp()).isFalse();
 
             SimulatedStore.on(cluster.disk(follower)).nearlyFill(Duration.ZERO);
             cluster.await(
-                "the follower catches up", story.replica(follower).whenStored(100)::isDone);
+                "the follower catches up", scenario.replica(follower).whenStored(100)::isDone);
           });
     }
   }
@@ -114,19 +114,19 @@ class StoreSimulationTest {
   @Test
   @DisplayName("a full leader transfers leadership, and refuses no write meanwhile")
   void fullLeader() {
-    StoreStories.run(
+    StoreScenarios.run(
         1,
         "",
-        (cluster, story) -> {
+        (cluster, scenario) -> {
           var full = cluster.awaitLeader();
-          story.write(1);
+          scenario.write(1);
           SimulatedStore.on(cluster.disk(full)).nearlyFill(Duration.ofSeconds(10));
 
           cluster.await(
               "another leader",
               Duration.ofSeconds(1),
               () -> {
-                assertThat(story.replica(full).writeRefusal()).isEmpty();
+                assertThat(scenario.replica(full).writeRefusal()).isEmpty();
                 return cluster.leader().filter(leader -> !leader.equals(full)).isPresent();
               });
           SimulatedStore.on(cluster.disk(full)).nearlyFill(Duration.ZERO);
@@ -137,28 +137,29 @@ class StoreSimulationTest {
   @DisplayName(
       "while the quorum needs a full disk, the writer refuses writes and batches still commit")
   void fullQuorum() {
-    StoreStories.run(
+    StoreScenarios.run(
         1,
         "",
-        (cluster, story) -> {
+        (cluster, scenario) -> {
           var leader = cluster.awaitLeader();
           var full = cluster.others(leader).get(0);
           var other = cluster.others(leader).get(1);
           SimulatedStore.on(cluster.disk(full)).nearlyFill(Duration.ofMinutes(5));
-          story.write(10);
+          scenario.write(10);
 
           cluster.crash(other);
-          story.write(10);
-          assertThat(story.replica(leader).writeRefusal().orElseThrow())
+          scenario.write(10);
+          assertThat(scenario.replica(leader).writeRefusal().orElseThrow())
               .contains("[" + full + "]", "min-free-space");
           cluster.start(other);
-          cluster.await("writes are allowed", () -> story.replica(leader).writeRefusal().isEmpty());
+          cluster.await(
+              "writes are allowed", () -> scenario.replica(leader).writeRefusal().isEmpty());
 
           SimulatedStore.on(cluster.disk(leader)).nearlyFill(Duration.ofMinutes(5));
           cluster.runFor(Duration.ofSeconds(5));
-          story.write(10);
-          assertThat(story.replica(leader).writeRefusal()).isPresent();
-          cluster.await("the full follower has all", story.replica(full).whenStored(30)::isDone);
+          scenario.write(10);
+          assertThat(scenario.replica(leader).writeRefusal()).isPresent();
+          cluster.await("the full follower has all", scenario.replica(full).whenStored(30)::isDone);
         });
   }
 
@@ -167,43 +168,43 @@ class StoreSimulationTest {
       "a copy ends under writes that far exceed the kept log, and resumes after its source, its"
           + " connection and its receiver have failed")
   void longCopy() {
-    LongStream.rangeClosed(1, Seeds.count(3)).forEach(StoreStories::longCopy);
+    LongStream.rangeClosed(1, Seeds.count(3)).forEach(StoreScenarios::longCopy);
   }
 
   @Test
   @DisplayName("a copy is exact although its receiver's disk fails at any write")
   void interruptedCopy() {
-    LongStream.rangeClosed(1, Seeds.count(2)).forEach(StoreStories::interruptedCopy);
+    LongStream.rangeClosed(1, Seeds.count(2)).forEach(StoreScenarios::interruptedCopy);
   }
 
   @Test
   @DisplayName("a leader offers its newest snapshot during a copy")
   void movingOffer() {
-    StoreStories.movingOffer(1);
+    StoreScenarios.movingOffer(1);
   }
 
   @Test
   @DisplayName("a follower that has installed a snapshot keeps the copied batches in a power cut")
   void crashAfterCopy() {
-    StoreStories.crashAfterCopy(1);
+    StoreScenarios.crashAfterCopy(1);
   }
 
   @Test
   @DisplayName("a membership change waits for a long copy, but not for one that lacks space")
   void newVoters() {
-    StoreStories.newVoters(1);
+    StoreScenarios.newVoters(1);
   }
 
   @Test
   @DisplayName("a group that needs its follower goes on when the source of the copy is lost")
   void lostSource() {
-    LongStream.rangeClosed(1, Seeds.count(2)).forEach(StoreStories::lostSource);
+    LongStream.rangeClosed(1, Seeds.count(2)).forEach(StoreScenarios::lostSource);
   }
 
   @Test
   @DisplayName("a replica whose store is behind its snapshot gets a copy")
   void lostStores() {
-    StoreStories.lostStores(1);
+    StoreScenarios.lostStores(1);
   }
 
   @Test
@@ -211,13 +212,13 @@ class StoreSimulationTest {
   void quorumFirst() {
     var messages = new ArrayList<Long>();
     for (var setting : List.of("leadership.quorum-first = off", "")) {
-      StoreStories.run(
+      StoreScenarios.run(
           1,
           setting,
-          (cluster, story) -> {
-            story.write(100);
+          (cluster, scenario) -> {
+            scenario.write(100);
             var before = cluster.network().messages();
-            story.write(300);
+            scenario.write(300);
             messages.add(cluster.network().messages() - before);
           });
     }
@@ -227,17 +228,17 @@ class StoreSimulationTest {
   @Test
   @DisplayName("a stalled disk of any peer delays a busy group once, until the next heartbeat")
   void stallInFastestQuorum() {
-    StoreStories.run(
+    StoreScenarios.run(
         1,
         "",
-        (cluster, story) -> {
+        (cluster, scenario) -> {
           for (var peer : cluster.peers()) {
-            story.write(100);
+            scenario.write(100);
             cluster.disk(peer).stall(Duration.ofMillis(800));
             var waits = new ArrayList<Long>();
             for (var i = 0; i < 50; i++) {
               var start = cluster.time();
-              story.commit(new ReplicaCommand.Claim());
+              scenario.commit(new ReplicaCommand.BeginEpoch());
               waits.add(cluster.time().minus(start).toMillis());
             }
             assertThat(waits)
@@ -252,11 +253,11 @@ class StoreSimulationTest {
   @Test
   @DisplayName("a batch can hold a value of max-command-size")
   void largeValue() {
-    StoreStories.run(
+    StoreScenarios.run(
         1,
         "",
-        (cluster, story) ->
-            assertThat(story.commit(story.batch(0, 1, 128 * 1024)).lastBatch()).isOne());
+        (cluster, scenario) ->
+            assertThat(scenario.commit(scenario.batch(0, 1, 128 * 1024)).lastBatch()).isOne());
   }
 
   @Test
@@ -264,21 +265,22 @@ class StoreSimulationTest {
       "applied entries leave the heap without a snapshot, and a follower and a restart still find"
           + " them")
   void appliedEntriesLeaveHeap() {
-    StoreStories.run(
+    StoreScenarios.run(
         1,
         "",
-        (cluster, story) -> {
+        (cluster, scenario) -> {
           var leader = cluster.awaitLeader();
           var follower = cluster.others(leader).get(0);
           cluster.crash(follower);
           for (var number = 1; number <= 100; number++) {
-            story.commit(story.batch(0, number, 32 << 10));
+            scenario.commit(scenario.batch(0, number, 32 << 10));
           }
 
           var status = cluster.status(leader).orElseThrow();
           assertThat(status.lastIndex().value() - status.firstIndex().value()).isLessThan(20);
           cluster.start(follower);
-          cluster.await("the follower catches up", story.replica(follower).whenStored(100)::isDone);
+          cluster.await(
+              "the follower catches up", scenario.replica(follower).whenStored(100)::isDone);
           cluster.peers().forEach(cluster::crash);
           cluster.peers().forEach(cluster::start);
         });

@@ -67,7 +67,7 @@ class DeletedKeysTest {
 
   private static void deleteEntries(StorageEngine.Changes changes, String type, long count) {
     for (var offset = 1; offset <= count; offset++) {
-      changes.delete(DATA, Keys.indexEntry(Index.EVENTS_BY_TYPE, type, offset));
+      changes.delete(DATA, Keys.indexEntry(FeedIndex.EVENTS_BY_TYPE, type, offset));
     }
   }
 

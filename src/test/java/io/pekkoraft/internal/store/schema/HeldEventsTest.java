@@ -12,6 +12,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.TestRows;
+import io.pekkoraft.internal.store.DeletionHolds;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -27,7 +28,6 @@ import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedPage.Entry;
-import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SweepRequests.Swept;
 import io.pekkoraft.internal.store.TestEvents;
@@ -117,7 +117,7 @@ class HeldEventsTest {
     var offsets = viewWithEvents(4);
     for (var to = 1; to <= 3; to++) {
       group.execute(new DeleteEvents(ID, to));
-      group.execute(new Sweep(ID, Optional.of(Holds.EXPIRED)));
+      group.execute(new Sweep(ID, Optional.of(DeletionHolds.EXPIRED)));
     }
 
     assertThat(pageOfProjection(TAG, offsets.get(2) - 1).hasGap()).isTrue();
@@ -249,8 +249,8 @@ class HeldEventsTest {
     assertThat(numbersForProjections()).containsExactly(1L);
   }
 
-  private void start(long generation, String key, Feed... feeds) {
-    group.execute(new Register("p", generation, key, Optional.empty(), List.of(feeds)));
+  private void start(long buildNumber, String key, Feed... feeds) {
+    group.execute(new Register("p", buildNumber, key, Optional.empty(), List.of(feeds)));
   }
 
   @Test
@@ -318,7 +318,7 @@ class HeldEventsTest {
     var numbers = new ArrayList<Long>();
     content.events(
         ID,
-        Head.read(group, ID),
+        EntityHead.read(group, ID),
         (offset, tags) -> true,
         (event, offset, skipped) -> numbers.add(event.sequenceNr()));
     var marks = new ArrayList<DeletionMark>();
@@ -326,6 +326,6 @@ class HeldEventsTest {
 
     assertThat(numbers).containsExactly(3L);
     assertThat(marks)
-        .contains(new DeletionMark(Slices.sliceOf(ID), Topic.of(TAG).hash(), offsets.get(1)));
+        .contains(new DeletionMark(Slices.sliceOf(ID), FeedTopic.of(TAG).hash(), offsets.get(1)));
   }
 }

@@ -226,7 +226,7 @@ class RegroupingTest {
 
     assertThat(followed.all())
         .flatMap(group -> content(group).keySet())
-        .noneMatch(key -> Index.hasKind(key.toArray()[0]));
+        .noneMatch(key -> FeedIndex.hasKind(key.toArray()[0]));
   }
 
   @Test

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.store.EntityInventory;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -26,7 +27,6 @@ import io.pekkoraft.internal.store.EventRequest.ResetNumbers;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.Inventory;
 import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.SnapshotRecord;
@@ -59,7 +59,7 @@ class RepairRulesTest {
         ReplaceEvent.UNFENCED);
   }
 
-  private Inventory inventory() {
+  private EntityInventory inventory() {
     return store.execute(new Inspect(ID, SequenceRange.ALL));
   }
 
@@ -146,7 +146,7 @@ class RepairRulesTest {
     for (var count = 1; count < steps.size(); count++) {
       steps.subList(0, count).forEach(store::write);
       assertThat(store.execute(replay(ID, 1)).events()).containsExactly(event(1, "w", 100_000));
-      Staging.cleanup(store).forEach(store::write);
+      StagedKeys.cleanup(store).forEach(store::write);
       assertThat(keyKinds(store)).isEqualTo(keys);
     }
   }

@@ -221,10 +221,10 @@ class RequestRulesTest {
   @DisplayName("a head rules out snapshots until one is saved")
   void headKnowsOfSnapshots() {
     store.execute(append(ID, 1, 1));
-    assertThat(Head.read(store, ID).mayHaveSnapshots()).isFalse();
+    assertThat(EntityHead.read(store, ID).mayHaveSnapshots()).isFalse();
     store.execute(new SaveSnapshot(ID, snapshot(1, 10)));
     store.execute(append(ID, 2, 2));
-    assertThat(Head.read(store, ID).mayHaveSnapshots()).isTrue();
+    assertThat(EntityHead.read(store, ID).mayHaveSnapshots()).isTrue();
   }
 
   @Test

@@ -42,23 +42,23 @@ class ComparisonTest {
     "Aaaab,5,SOUND",
     "abbBB,5,DISPUTED"
   })
-  void majority(String answers, int replicas, Verdict expected) {
+  void majority(String answers, int replicas, ComparisonResult expected) {
     var all =
         answers
             .chars()
             .mapToObj(
                 it ->
-                    new Verdict.Answer<>(
+                    new ComparisonResult.Answer<>(
                         (char) Character.toLowerCase(it), Character.isUpperCase(it)))
             .toList();
 
-    assertThat(Verdict.of('a', all, replicas)).isEqualTo(expected);
+    assertThat(ComparisonResult.of('a', all, replicas)).isEqualTo(expected);
   }
 
   @Test
   @DisplayName("a copy and its source do not outvote the third replica")
   void copyAndSource() {
-    majority("abB", 3, Verdict.DISPUTED);
+    majority("abB", 3, ComparisonResult.DISPUTED);
   }
 
   @Test
@@ -112,17 +112,17 @@ class ComparisonTest {
     "SOUND SOUND, SOUND, 0"
   })
   @DisplayName("a comparison continues at the first span that was not sound, unless it has ended")
-  void position(String spans, Verdict expected, int nextSpan) {
+  void position(String spans, ComparisonResult expected, int nextSpan) {
     var verdicts = spans.split(" ");
     var position = new AtomicInteger(); // The length of a key is the number of its span.
-    var results = new ArrayList<Verdict>();
+    var results = new ArrayList<ComparisonResult>();
     var check =
         new KeyCheck(
             Bytes.EMPTY,
             from ->
                 CompletableFuture.completedFuture(
                     new ReplicaComparison.Span(
-                        Verdict.valueOf(verdicts[from.size()]),
+                        ComparisonResult.valueOf(verdicts[from.size()]),
                         1,
                         Optional.of(Bytes.wrap(new byte[from.size() + 1]))
                             .filter(next -> next.size() < verdicts.length))),
@@ -140,6 +140,6 @@ class ComparisonTest {
   @Test
   @DisplayName("the position of an interrupted comparison does not pass a difference")
   void positionAfterDifference() {
-    position("SOUND DISPUTED SOUND UNKNOWN", Verdict.DISPUTED, 1);
+    position("SOUND DISPUTED SOUND UNKNOWN", ComparisonResult.DISPUTED, 1);
   }
 }

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.store.scrub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.core.common.util.Job.Next;
+import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.replica.StoreException;

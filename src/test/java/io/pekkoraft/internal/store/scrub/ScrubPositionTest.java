@@ -102,7 +102,7 @@ class ScrubPositionTest {
   @Test
   @DisplayName("a copy is read from its beginning, wherever the scrub was in the former replica")
   void copy() {
-    var former = replica.generation() - 1;
+    var former = replica.databaseNumber() - 1;
     var position = new ScrubPosition(store);
     position.setKeys(replica, new KeyPlace(former, 0, new byte[] {-1}));
     position.setTables(replica, new TablePlace(former, 0, 1));
@@ -121,7 +121,7 @@ class ScrubPositionTest {
     }
     var all = tablesRead(Long.MAX_VALUE);
     var position = new ScrubPosition(store);
-    position.setTables(replica, new TablePlace(replica.generation(), 0, all.get(0)));
+    position.setTables(replica, new TablePlace(replica.databaseNumber(), 0, all.get(0)));
     position.save(PASS);
 
     assertThat(all).isSortedAccordingTo(Comparator.reverseOrder());

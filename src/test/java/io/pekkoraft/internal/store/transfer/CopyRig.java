@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.util.BackgroundJob;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import io.pekkoraft.internal.core.raft.persistence.DiskState.CopyProgress;
@@ -84,7 +84,7 @@ final class CopyRig {
 
     NodeStore store;
     CheckpointService service;
-    Copies copies;
+    ReplicaCopyQueue copies;
     private final Disks disks;
     private CheckpointLeases leases;
     private LogReplay run;
@@ -110,7 +110,7 @@ final class CopyRig {
       service = new CheckpointService(network.join(peer, this), Runnable::run, Optional.of(holder));
       var throttle = new Throttle(RATE, clock::nanoTime);
       copies =
-          new Copies(
+          new ReplicaCopyQueue(
               new CheckpointDownload.Setup(store, service, TestNetwork::nodeOf, throttle, clock));
     }
 
@@ -183,7 +183,7 @@ final class CopyRig {
   }
 
   void stepUnasked() {
-    if (!receiver.copies.step().equals(Job.Next.NOW)) {
+    if (!receiver.copies.step().equals(BackgroundJob.Next.NOW)) {
       nanos += TICK.toNanos();
     }
     for (var future : List.copyOf(deadlines.keySet())) {

@@ -7,11 +7,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.clock.ClockReading;
-import io.pekkoraft.internal.store.replica.Backlog;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Checkpoint;
 import io.pekkoraft.internal.store.replica.LogReplay;
 import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.RetainedBatches;
 import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import io.pekkoraft.internal.store.transfer.CheckpointHolder.Open;
 import io.pekkoraft.internal.store.transfer.CheckpointService.RemoteCheckpoint;
@@ -63,8 +63,8 @@ class CopyTest {
   }
 
   private static Mutations delete(int key, Instant time) {
-    var stamp = new Mutations.Stamp(1, 1, new ClockReading(time.toEpochMilli(), true));
-    return Mutations.builder().delete(new byte[] {(byte) key}).stamp(stamp).build();
+    var writeMarker = new Mutations.WriteMarker(1, 1, new ClockReading(time.toEpochMilli(), true));
+    return Mutations.builder().delete(new byte[] {(byte) key}).writeMarker(writeMarker).build();
   }
 
   private RemoteCheckpoint openFirst(Checkpoint.Purpose purpose) {
@@ -281,7 +281,8 @@ class CopyTest {
     rig.copyHalf();
     rig.commit(rig.put(1, 10));
     rig.network.changeNext(
-        Backlog.Page.class, page -> new Backlog.Page(List.of(rig.put(1, 10)), page.digest()));
+        RetainedBatches.Page.class,
+        page -> new RetainedBatches.Page(List.of(rig.put(1, 10)), page.digest()));
     rig.finish();
   }
 

@@ -58,7 +58,7 @@ class RocksCopyTest {
   void flipInSource() throws IOException {
     var replica = rig.first.replica();
     var table = replica.files().tables().get(1).name();
-    var file = rig.first.directory.resolve("g.first/" + replica.generation()).resolve(table);
+    var file = rig.first.directory.resolve("g.first/" + replica.databaseNumber()).resolve(table);
     var content = Files.readAllBytes(file);
     content[content.length / 2] ^= 1;
     Files.write(file, content);

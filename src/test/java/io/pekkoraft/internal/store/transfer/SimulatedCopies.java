@@ -31,7 +31,7 @@ public final class SimulatedCopies {
         };
     var service =
         new CheckpointService(system, network.join(process.peer(), link), Optional.of(store));
-    Copies.start(system, store, service, TestNetwork::nodeOf);
+    ReplicaCopyQueue.start(system, store, service, TestNetwork::nodeOf);
   }
 
   private <R> CompletableFuture<R> call(

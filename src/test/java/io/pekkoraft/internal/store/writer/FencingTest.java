@@ -19,7 +19,7 @@ import io.pekkoraft.internal.store.EventRequest.Purge;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Watch;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.schema.FencedNodes;
 import io.pekkoraft.internal.store.schema.WriterHandover;
@@ -31,8 +31,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class FencingTest {
-  private static final Sender EVICTED = new Sender(-1, List.of());
-  private static final Sender SUCCESSOR = new Sender(2, List.of(EVICTED.uid()));
+  private static final RequestSender EVICTED = new RequestSender(-1, List.of());
+  private static final RequestSender SUCCESSOR = new RequestSender(2, List.of(EVICTED.uid()));
 
   private final ScriptedGroup group = new ScriptedGroup();
   private final ScriptedGroup.Node one = group.new Node();
@@ -122,16 +122,16 @@ class FencingTest {
     }
 
     assertThat(group.fence.lastBatch()).isOne();
-    assertThat(Sender.of(append("A|1", 1, 1), 2, List.of(eviction(1))).evicted()).isEmpty();
+    assertThat(RequestSender.of(append("A|1", 1, 1), 2, List.of(eviction(1))).evicted()).isEmpty();
   }
 
   @Test
   @DisplayName("a full group forgets the oldest incarnation that the request does not name")
   void bounded() {
     for (var uid = -1L; uid >= -FencedNodes.MAX_KEPT; uid--) {
-      one.submit(new Sender(2, List.of(uid)), new Describe("A|1"));
+      one.submit(new RequestSender(2, List.of(uid)), new Describe("A|1"));
     }
-    one.submit(new Sender(2, List.of(-1L, 5L)), new Describe("A|1"));
+    one.submit(new RequestSender(2, List.of(-1L, 5L)), new Describe("A|1"));
     group.settle();
 
     var fenced = WriterHandover.read(group.data).fenced();

@@ -5,13 +5,13 @@ import static io.pekkoraft.internal.store.TestEvents.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.internal.projection.state.Positions;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.AwaitView;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.WaitReply;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.WaitGoal;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
@@ -48,7 +48,7 @@ class HeldWaitsTest {
   private Commit commitOf(long sequenceNr) {
     var offset = group.data.execute(new LocateEvent("A|1", sequenceNr)).offset();
     var stored =
-        new StoredOffset("k", false, ++revision, 1, Optional.of(Positions.payloadOf(offset)));
+        new StoredOffset("k", false, ++revision, 1, Optional.of(SourcePositions.payloadOf(offset)));
     return new Commit("v", 0, List.of(stored), Optional.empty());
   }
 
@@ -167,7 +167,7 @@ class HeldWaitsTest {
     assertThat(own).isCompletedWithValue(true);
     group.settle();
     assertThat(other).isNotDone();
-    group.host.pass(Watches.MAX_HOLD);
+    group.host.pass(PendingWatches.MAX_HOLD);
     assertThat(other).isCompletedWithValue(false);
   }
 

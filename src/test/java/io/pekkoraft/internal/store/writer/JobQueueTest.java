@@ -8,7 +8,7 @@ import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.Describe;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +16,7 @@ class JobQueueTest {
   private final JobQueue jobs = new JobQueue(new QueueBudget(1 << 20, 1 << 20), 1);
 
   private WriterRequest offer(EventRequest<?> request) {
-    var job = new WriterRequest(Sender.LOCAL, request, (result, failure) -> {});
+    var job = new WriterRequest(RequestSender.LOCAL, request, (result, failure) -> {});
     jobs.offer(job);
     return job;
   }

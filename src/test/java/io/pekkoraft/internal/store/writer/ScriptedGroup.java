@@ -9,13 +9,13 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.state.ProjectionHolds;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.ManualHost;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.RequestSender;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.Workload;
 import io.pekkoraft.internal.store.replica.Fence;
@@ -137,12 +137,12 @@ final class ScriptedGroup {
     }
 
     <R> CompletableFuture<R> submit(EventRequest<R> request) {
-      return submit(Sender.LOCAL, request);
+      return submit(RequestSender.LOCAL, request);
     }
 
-    <R> CompletableFuture<R> submit(Sender sender, EventRequest<R> request) {
+    <R> CompletableFuture<R> submit(RequestSender sender, EventRequest<R> request) {
       var result = new CompletableFuture<R>();
-      writer.submit(List.of(new WriterRequest(sender, request, Ask.completing(result))));
+      writer.submit(List.of(new WriterRequest(sender, request, LocalAsk.completing(result))));
       return result;
     }
 

@@ -18,7 +18,7 @@ import io.pekkoraft.internal.store.FeedSubscription.Update;
 import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.schema.Topic;
+import io.pekkoraft.internal.store.schema.FeedTopic;
 import io.pekkoraft.internal.store.schema.WriterHandover;
 import java.util.List;
 import java.util.Optional;
@@ -60,7 +60,7 @@ class SubscriptionsTest {
             .map(
                 it ->
                     new FeedSubscription(
-                        Topic.of(it.feed()).hash(),
+                        FeedTopic.of(it.feed()).hash(),
                         it.feed().minSlice(),
                         it.feed().maxSlice(),
                         Optional.of(it)))
@@ -122,14 +122,14 @@ class SubscriptionsTest {
   @Test
   @DisplayName("a watch whose time is up reports a write that has committed in the same turn")
   void commitAtTimeout() {
-    group.host.pass(Watches.MAX_HOLD);
+    group.host.pass(PendingWatches.MAX_HOLD);
     // The commit precedes the timer in the writer's mailbox, and the next flush follows both.
-    group.host.schedule(Watches.MAX_HOLD, group::commitOne);
+    group.host.schedule(PendingWatches.MAX_HOLD, group::commitOne);
     var reply = node.submit(watch(fetch(TAG)));
     node.submit(append("A|1", 1, 1));
     group.decide();
 
-    group.host.pass(Watches.MAX_HOLD);
+    group.host.pass(PendingWatches.MAX_HOLD);
     group.settle();
 
     assertThat(numbersIn(reply.getNow(null).updates().get(0))).containsExactly(1L);

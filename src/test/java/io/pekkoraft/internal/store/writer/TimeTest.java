@@ -36,9 +36,9 @@ class TimeTest {
   private final LoggedGroup group = new LoggedGroup(clock);
   private final List<Written> written = new ArrayList<>();
 
-  private record Written(Instant trueTime, Mutations.Stamp stamp) {
+  private record Written(Instant trueTime, Mutations.WriteMarker writeMarker) {
     long bias() {
-      return Offsets.microsOf(stamp.first()) - EpochMicros.of(trueTime);
+      return Offsets.microsOf(writeMarker.first()) - EpochMicros.of(trueTime);
     }
   }
 
@@ -68,7 +68,7 @@ class TimeTest {
       while (group.commit()) {}
       assertThat(reply).isCompleted();
       written.add(
-          new Written(world.now(), group.log().get(group.log().size() - 1).stamps().get(0)));
+          new Written(world.now(), group.log().get(group.log().size() - 1).writeMarkers().get(0)));
       run(ofSeconds(5));
     }
     return written.get(written.size() - 1);
@@ -78,7 +78,7 @@ class TimeTest {
     var now = machine.clock.now();
     var present = Math.max(now.micros(), now.baselineMicros());
     var ranges = data.execute(new FindTime(0, EpochMicros.of(time), present, now.baselineStart()));
-    return writes.stream().filter(it -> ranges.contains(it.stamp().first())).toList();
+    return writes.stream().filter(it -> ranges.contains(it.writeMarker().first())).toList();
   }
 
   /** Also after the keys were spread over two groups. */
@@ -116,9 +116,10 @@ class TimeTest {
     assertFoundByTrueTime(0, 4);
     var after = write(2);
 
-    assertThat(during.stamp().time().isTrusted()).isFalse();
-    assertThat(during.stamp().time().instant()).isEqualTo(during.trueTime().plusSeconds(seconds));
-    assertThat(after.stamp().time().isTrusted()).isTrue();
+    assertThat(during.writeMarker().time().isTrusted()).isFalse();
+    assertThat(during.writeMarker().time().instant())
+        .isEqualTo(during.trueTime().plusSeconds(seconds));
+    assertThat(after.writeMarker().time().isTrusted()).isTrue();
     assertThat(written).allMatch(it -> it.bias() == 1);
     assertFoundByTrueTime(0, 6);
   }
@@ -296,8 +297,8 @@ class TimeTest {
     group.pass(Duration.ofMillis(50));
     while (group.commit()) {}
 
-    var stamp = group.log().get(group.log().size() - 1).stamps().get(0);
-    assertThat(new Written(cluster.now(), stamp).bias()).isOne();
+    var writeMarker = group.log().get(group.log().size() - 1).writeMarkers().get(0);
+    assertThat(new Written(cluster.now(), writeMarker).bias()).isOne();
 
     cluster.machines.get(1).restart();
     group.elect(new HybridClock(new LogicalClock(), cluster.machines.get(1).clock), 0);

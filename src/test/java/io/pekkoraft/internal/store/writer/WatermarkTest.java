@@ -10,7 +10,7 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
-import io.pekkoraft.internal.store.schema.Topic;
+import io.pekkoraft.internal.store.schema.FeedTopic;
 import io.pekkoraft.internal.store.schema.WriterHandover;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ class WatermarkTest {
   }
 
   private static int topic(Kind kind, String name) {
-    return Topic.of(new Feed(kind, name)).hash();
+    return FeedTopic.of(new Feed(kind, name)).hash();
   }
 
   @Test
@@ -91,7 +91,7 @@ class WatermarkTest {
   @DisplayName("an idle watch is answered after a while, and asks nothing of the Raft group")
   void idle() {
     var watch = one.submit(NEXT);
-    group.host.pass(Watches.MAX_HOLD);
+    group.host.pass(PendingWatches.MAX_HOLD);
 
     assertThat(watch).isCompleted();
     assertThat(group.fenceReads).isZero();

@@ -9,7 +9,7 @@ import static io.pekkoraft.internal.store.TestEvents.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.projection.state.TestRows;
@@ -19,8 +19,8 @@ import io.pekkoraft.internal.store.EventRequest.Describe;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.Loaded;
-import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.LoadedEntity;
+import io.pekkoraft.internal.store.RequestSender;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -142,10 +142,11 @@ class WritesComeFirstTest {
   @DisplayName("the fencing of a node does not pass that node's large snapshot")
   void fencing() {
     var save =
-        one.submit(new Sender(7, List.of()), new SaveSnapshot("B|1", snapshot(0, 1_000_000)));
+        one.submit(
+            new RequestSender(7, List.of()), new SaveSnapshot("B|1", snapshot(0, 1_000_000)));
     group.decide();
 
-    commitsUntil(one.submit(new Sender(8, List.of(7L)), new Describe("A|1")));
+    commitsUntil(one.submit(new RequestSender(8, List.of(7L)), new Describe("A|1")));
 
     assertThat(save).isCompletedWithValue(Done.done());
   }
@@ -154,17 +155,17 @@ class WritesComeFirstTest {
   @DisplayName("a large value for which there is no memory refuses only its own read")
   void noMemory() {
     one.run(new SaveSnapshot("B|1", snapshot(0, 1_000_000)));
-    var refused = new CompletableFuture<Loaded>();
+    var refused = new CompletableFuture<LoadedEntity>();
     var other = one.submit(recover("B|2"));
     one.writer.submit(
         List.of(
             new WriterRequest(
-                Sender.LOCAL,
+                RequestSender.LOCAL,
                 recover("B|1"),
                 bytes -> {
                   throw new Overloaded(bytes + " bytes");
                 },
-                Ask.completing(refused))));
+                LocalAsk.completing(refused))));
     group.settle();
 
     assertThat(failureOf(refused)).isInstanceOf(Overloaded.class).hasMessage("1000000 bytes");

@@ -9,10 +9,10 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.PipelineParts;
-import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.SourceFindings;
+import io.pekkoraft.tool.migration.SourceRow;
 import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.Duplicates;
 import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.TagOnly;
 import io.pekkoraft.tool.migration.cassandra.CassandraHistory.Stored;
@@ -41,13 +41,14 @@ class CassandraHistoryTest {
   private long deletedTo;
   private long snapshot;
 
-  private record Copy(List<Row> rows, List<String> continuations, String differences) {
+  private record Copy(List<SourceRow> rows, List<String> continuations, String differences) {
     String history() {
       return rows.stream()
-          .map(Row::item)
+          .map(SourceRow::item)
           .map(
               item ->
-                  (item instanceof Item.Event it ? it.value().writer() : "deleted") + item.number())
+                  (item instanceof EntityItem.Event it ? it.value().writer() : "deleted")
+                      + item.number())
           .collect(Collectors.joining(" "));
     }
 
@@ -99,7 +100,8 @@ class CassandraHistoryTest {
     snapshot = 3;
     var restored = copy(rows);
     assertThat(restored.history()).isEqualTo("deleted1 A2 A4");
-    assertThat(((Item.Event) restored.rows.get(1).item()).value().tags()).containsOnly("t", "u");
+    assertThat(((EntityItem.Event) restored.rows.get(1).item()).value().tags())
+        .containsOnly("t", "u");
     tagOnly = TagOnly.DROP;
     assertThat(copy(rows).history()).isEqualTo("deleted3 A4");
   }
@@ -137,7 +139,7 @@ class CassandraHistoryTest {
     projections.put("p/t", at(5));
     var copy = copy(row("A1", 1), row("A2", 9), row("B3", 4), row("B4", 6));
     assertThat(copy.history()).isEqualTo("A1 A2 B3 B4");
-    assertThat(copy.rows).extracting(Row::offset).isSorted().doesNotHaveDuplicates();
+    assertThat(copy.rows).extracting(SourceRow::offset).isSorted().doesNotHaveDuplicates();
     assertThat(copy.continuations).containsExactly("p/t continues after offset " + copy.offset(0));
     assertThat(copy.differences).contains("earlier time", "Event 3 of e");
   }
@@ -194,7 +196,7 @@ class CassandraHistoryTest {
 
   private Copy copy(Stored... stored) {
     try (var scratch = PipelineParts.temporaryTables(directory.resolve("scratch"))) {
-      var findings = new Findings(line -> {});
+      var findings = new SourceFindings(line -> {});
       var timeline =
           new CassandraTimeline(
               PipelineParts.scan(null, scratch).table("timeline"), findings, projections);
@@ -204,7 +206,7 @@ class CassandraHistoryTest {
       history.snapshotAt(snapshot);
       List.of(stored).forEach(history::add);
       history.end();
-      var rows = new ArrayList<Row>();
+      var rows = new ArrayList<SourceRow>();
       var continuations = timeline.end(forces, rows::add);
       PipelineParts.requireNoObstacles(findings);
       return new Copy(rows, continuations, findings.differences());

@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.recovery.export.ExportLine;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.tool.migration.DiskTables;
-import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.EntityItem;
 import io.pekkoraft.tool.migration.PipelineParts;
-import io.pekkoraft.tool.migration.Row;
 import io.pekkoraft.tool.migration.RowRules;
+import io.pekkoraft.tool.migration.SourceFindings;
+import io.pekkoraft.tool.migration.SourceRow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,11 +68,12 @@ class ExportFileTest {
     file = directory.resolve("export.jsonl");
   }
 
-  private List<Row> read(String text, boolean acceptsEdits) throws IOException {
+  private List<SourceRow> read(String text, boolean acceptsEdits) throws IOException {
     Files.writeString(file, text.replace('\'', '"'));
     var scan =
-        PipelineParts.scan(new RowRules(new Findings(report::add), false, false, false), scratch);
-    var rows = new ArrayList<Row>();
+        PipelineParts.scan(
+            new RowRules(new SourceFindings(report::add), false, false, false), scratch);
+    var rows = new ArrayList<SourceRow>();
     new ExportSource(file, acceptsEdits).read(scan, rows::add);
     PipelineParts.requireNoObstacles(scan.findings());
     return rows;
@@ -157,7 +158,7 @@ class ExportFileTest {
 
     assertThatThrownBy(() -> read(edited, false)).hasMessageContaining("were edited");
     assertThat(read(edited, true))
-        .map(row -> ((Item.Event) row.item()).value().payload())
+        .map(row -> ((EntityItem.Event) row.item()).value().payload())
         .map(it -> ReadablePayload.of(it.serializerId(), "", it.bytes().toArray()).orElseThrow())
         .contains("[7]", "{\"n\":1.5}");
   }
@@ -187,7 +188,7 @@ class ExportFileTest {
 
     assertThat(read(FILE.replace("'a'", "'" + neighbor + "'"), true))
         .filteredOn(row -> !row.id().equals("c"))
-        .map(Row::offset)
+        .map(SourceRow::offset)
         .containsExactly(OF_B, next, Offsets.next(next, slice));
   }
 
@@ -197,10 +198,10 @@ class ExportFileTest {
     var slice = Slices.sliceOf("b");
     var end = TIME + 100_000;
     var offsets = new OffsetAssignment(end, PipelineParts.scan(null, scratch), row -> {});
-    offsets.add(new Row("b", new Item.Event(TestEvents.event(1, "w", 1)), OF_A), "a");
+    offsets.add(new SourceRow("b", new EntityItem.Event(TestEvents.event(1, "w", 1)), OF_A), "a");
     offsets.finish();
 
-    assertThat(offsets.gapsBySlice(List.of(new Line.Gap(TIME, end, slice, slice))).get(slice))
+    assertThat(offsets.gapsBySlice(List.of(new ExportLine.Gap(TIME, end, slice, slice))).get(slice))
         .containsExactly(new OffsetRange(TIME, OF_B - 1), new OffsetRange(OF_B, end));
   }
 }

@@ -17,8 +17,7 @@ import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.internal.projection.admin.SkippedEvent;
-import io.pekkoraft.internal.projection.state.Gap;
-import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionGap;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.FixStart;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
@@ -26,7 +25,8 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordRejection
 import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.state.ProjectionRequests.RetireInstance;
 import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.SkipRecord;
+import io.pekkoraft.internal.projection.state.SourcePositions;
 import io.pekkoraft.internal.projection.state.SourceStarts;
 import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRecord;
@@ -343,11 +343,11 @@ class ExportSourceTest {
       app.persist("A|1", 1, "", "t", 0);
       var offset = ((Sequence) app.tagged("t", Offset.noOffset()).get(0).offset()).value();
       var stored =
-          StoredOffset.initial("k", false).next(1, Optional.of(Positions.payloadOf(offset)));
+          StoredOffset.initial("k", false).next(1, Optional.of(SourcePositions.payloadOf(offset)));
       app.ask(readingSlicesUpTo(511));
       app.ask(new Commit("sliced", 0, List.of(stored), Optional.empty()));
       app.ask(readingSlicesUpTo(1023));
-      positions = Positions.of(app.ask(read));
+      positions = SourcePositions.of(app.ask(read));
       assertThat(positions).map(Feed.Position::processedTo).containsExactly(offset, 0L);
       app.export("sliced.jsonl");
     }
@@ -355,7 +355,7 @@ class ExportSourceTest {
     Shell.run(migrate("sliced.jsonl", "sliced-copy", 1)).exits(0);
 
     try (var app = new App("sliced-copy", 1)) {
-      assertThat(Positions.of(app.ask(read))).isEqualTo(positions);
+      assertThat(SourcePositions.of(app.ask(read))).isEqualTo(positions);
     }
   }
 
@@ -363,11 +363,12 @@ class ExportSourceTest {
   @DisplayName("a rejected instance, a retired one and a failed index stay what they are")
   void troubledViews() throws Exception {
     var read = new ReadProjection("troubled", Optional.empty(), false);
-    var rejection = new Gap.Rejection("other", new Feed(Feed.Kind.EVENTS_BY_TAG, "b"));
+    var rejection = new ProjectionGap.Rejection("other", new Feed(Feed.Kind.EVENTS_BY_TAG, "b"));
     var source = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
     try (var app = new App("troubled", 1)) {
       app.ask(TestRows.register("troubled", TestRows.INDEXES));
-      app.ask(new FixStart("troubled", 0, new Gap.Start(source, 7), SourceStarts.PENDING));
+      app.ask(
+          new FixStart("troubled", 0, new ProjectionGap.Start(source, 7), SourceStarts.PENDING));
       app.ask(TestRows.commit("troubled", TestRows.put("ann", "value", "\0i\0")));
       app.ask(new RecordRejection("troubled", 0, rejection));
       assertThat(app.ask(new RetireInstance("troubled", 0, "k", 0))).isTrue();
@@ -554,7 +555,8 @@ class ExportSourceTest {
       app.persist("A|1", 1, "x", "notes", 0);
       app.project("texts", "notes").awaitRow("texts", "A|1", "x");
       var offset = ((Sequence) app.tagged("notes", Offset.noOffset()).get(0).offset()).value();
-      var skip = new Skip("all", Long.toString(offset), Skip.Reason.STRATEGY, "Cause", 5);
+      var skip =
+          new SkipRecord("all", Long.toString(offset), SkipRecord.Reason.STRATEGY, "Cause", 5);
       app.ask(new Commit("texts", 0, List.of(), Optional.empty(), List.of(skip)));
       app.export("skips.jsonl");
     }

@@ -15,14 +15,14 @@ import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.SizeLimit;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.plugin.PluginStore;
-import io.pekkoraft.internal.store.plugin.query.Feeds;
+import io.pekkoraft.internal.store.plugin.query.FeedSources;
 import io.pekkoraft.tool.migration.CopyFailures;
-import io.pekkoraft.tool.migration.Findings;
-import io.pekkoraft.tool.migration.Import;
+import io.pekkoraft.tool.migration.CopyTotals;
+import io.pekkoraft.tool.migration.JournalImport;
 import io.pekkoraft.tool.migration.PassRunner;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.RowRules;
-import io.pekkoraft.tool.migration.Totals;
+import io.pekkoraft.tool.migration.SourceFindings;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -65,8 +65,8 @@ class CopyBothWaysTest implements PassRunner.Progress {
   private Runnable afterEachId;
   private Postgres postgres;
   private JdbcDatabase database;
-  private Import openRun;
-  private Findings findings;
+  private JournalImport openRun;
+  private SourceFindings findings;
   private JdbcStorage back;
   private PersistenceSystems systems;
   private ActorSystem<Void> system;
@@ -116,26 +116,26 @@ class CopyBothWaysTest implements PassRunner.Progress {
     journal = new RaftStorage(system, namespace);
   }
 
-  private Import plan() {
+  private JournalImport plan() {
     return plan(Map.of(), false);
   }
 
-  private Import plan(Map<String, String> names, boolean isLenient) {
+  private JournalImport plan(Map<String, String> names, boolean isLenient) {
     closeRun();
-    findings = new Findings(line -> {});
+    findings = new SourceFindings(line -> {});
     var rules = new RowRules(findings, isLenient, isLenient, isLenient);
     var tables = new JdbcTables(database, names, /* dropsDeleted= */ true);
-    openRun = Import.plan(new JdbcSource(tables), journal, rules, passes);
+    openRun = JournalImport.plan(new JdbcSource(tables), journal, rules, passes);
     return openRun;
   }
 
   @AfterEach
   void closeRun() {
-    Optional.ofNullable(openRun).ifPresent(Import::close);
+    Optional.ofNullable(openRun).ifPresent(JournalImport::close);
     openRun = null;
   }
 
-  private Totals copyBack() {
+  private CopyTotals copyBack() {
     var offsets = new ProjectionOffsets(database, Optional.empty(), Set.of(), List.of());
     return CopyToJdbc.plan(journal, back, offsets, passes).run();
   }
@@ -174,11 +174,11 @@ class CopyBothWaysTest implements PassRunner.Progress {
   private Map<String, String> offsets(Feed feed) throws Exception {
     var section = ConfigFactory.parseMap(Map.of("class", "", "namespace", namespace.name()));
     var elements =
-        Feeds.of(PluginStore.of(system, section, namespace.name()))
+        FeedSources.of(PluginStore.of(system, section, namespace.name()))
             .read(
                 feed,
                 Offset.noOffset(),
-                Feeds.Mode.CURRENT,
+                FeedSources.Mode.CURRENT,
                 entry -> CompletableFuture.completedStage(List.of(entry.number())));
     return await(elements.runWith(Sink.seq(), system)).stream()
         .collect(
@@ -213,13 +213,13 @@ class CopyBothWaysTest implements PassRunner.Progress {
     assertThat(plan().changedIds()).isLessThan(5);
     closeRun();
     DataDirectory.deleteTree(journal.workDirectory());
-    assertThat(plan().finish()).isEqualTo(new Totals(5, 750, 3, 2));
+    assertThat(plan().finish()).isEqualTo(new CopyTotals(5, 750, 3, 2));
 
     postgres.execute(
         "ALTER TABLE back.event_journal ADD CONSTRAINT cut CHECK (sequence_number < 1400)");
     assertThatThrownBy(this::copyBack).hasMessageContaining("again to continue");
     postgres.execute("ALTER TABLE back.event_journal DROP CONSTRAINT cut");
-    assertThat(copyBack()).isEqualTo(new Totals(5, 750, 3, 2));
+    assertThat(copyBack()).isEqualTo(new CopyTotals(5, 750, 3, 2));
     assertEqualToTables();
   }
 
@@ -290,7 +290,7 @@ class CopyBothWaysTest implements PassRunner.Progress {
     plan().finish();
 
     postgres.execute(events("early", "5, 5"));
-    assertThat(plan().finish()).isEqualTo(new Totals(2, 5, 0, 0));
+    assertThat(plan().finish()).isEqualTo(new CopyTotals(2, 5, 0, 0));
     assertEqualToTables();
   }
 
@@ -336,7 +336,7 @@ class CopyBothWaysTest implements PassRunner.Progress {
         DELETE FROM snapshot WHERE persistence_id = 'newest';
         DELETE FROM durable_state
         """);
-    assertThat(plan(Map.of(), true).finish()).isEqualTo(new Totals(2, 1, 1, 0));
+    assertThat(plan(Map.of(), true).finish()).isEqualTo(new CopyTotals(2, 1, 1, 0));
     assertThat(findings.differences()).contains("Snapshot 1 of s");
   }
 
@@ -370,7 +370,8 @@ class CopyBothWaysTest implements PassRunner.Progress {
       assertThatThrownBy(() -> plan(Map.of("event_tag", "lables"), false))
           .hasMessageContaining("lables does not exist");
 
-      assertThat(plan(Map.of("event_tag", ""), false).finish()).isEqualTo(new Totals(1, 2, 0, 0));
+      assertThat(plan(Map.of("event_tag", ""), false).finish())
+          .isEqualTo(new CopyTotals(1, 2, 0, 0));
       assertThat(findings.differences()).contains("unused", "event_tag", "durable_state");
     } finally {
       postgres.execute(

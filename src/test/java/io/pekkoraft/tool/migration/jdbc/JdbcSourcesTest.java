@@ -15,9 +15,9 @@ import io.pekkoraft.internal.store.plugin.ScriptedActor;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.migration.CopyFailures;
-import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.PipelineParts;
 import io.pekkoraft.tool.migration.RandomHistories;
+import io.pekkoraft.tool.migration.SourceFindings;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -207,7 +207,7 @@ class JdbcSourcesTest {
           INSERT INTO journal (persistence_id, sequence_number, deleted, message)
           VALUES ('logical', 1, true, ''), ('logical', 2, true, ''), ('physical', 2, true, '')
           """);
-      var findings = new Findings(line -> {});
+      var findings = new SourceFindings(line -> {});
       try (var database = new JdbcDatabase(server.url(), getClass().getClassLoader())) {
         new JdbcTables(database, Map.of(), /* dropsDeleted= */ false).check(findings);
       }

@@ -5,6 +5,6 @@ public final class WayBack {
   private WayBack() {}
 
   public static boolean keeps(long offset) {
-    return Renumbering.stays(offset);
+    return OffsetRenumbering.stays(offset);
   }
 }

@@ -10,7 +10,7 @@ import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import io.pekkoraft.internal.cluster.placement.plan.Eviction.Reason;
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.core.common.util.Stopwatches;
+import io.pekkoraft.internal.core.common.util.ConditionDurations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
  *       Without one, it downs itself. Until its first lease, it is enough that it reaches all
  *       members, because a new cluster has no voters yet.
  *   <li>A member that has failed is <em>evicted</em> by an entry in the placement table. A voter
- *       ({@link Grantor}) that knows the eviction never renews its lease again.
+ *       ({@link LeaseGrantor}) that knows the eviction never renews its lease again.
  *   <li>The others down it when a quorum knows the eviction, and has seen its last grants expire.
  * </ol>
  *
@@ -69,16 +69,16 @@ public final class DowningNode {
 
   private final NodeIncarnation self;
   private final DowningSettings settings;
-  private final Environment environment;
+  private final DowningEnvironment environment;
   private final LongSupplier clock;
 
   /**
    * For how long each eviction has been due, to be compared with this node's delay as a proposer.
    */
-  private final Stopwatches<Proposal> proposalAges = new Stopwatches<>();
+  private final ConditionDurations<Proposal> proposalAges = new ConditionDurations<>();
 
   /** For how long each evicted or exiting member, by its uid, has been known to have stopped. */
-  private final Stopwatches<Long> stoppedFor = new Stopwatches<>();
+  private final ConditionDurations<Long> stoppedFor = new ConditionDurations<>();
 
   /**
    * Members that an operator or Pekko has downed. They must still be evicted, so that they are
@@ -89,7 +89,7 @@ public final class DowningNode {
   /** This node's own lease. Once a quorum has granted it, it is never replaced. */
   private MemberLease lease;
 
-  private final Grantor grantor;
+  private final LeaseGrantor grantor;
 
   /** The latest committed table that this node follows. Without one, it ignores all messages. */
   private Optional<PlacementTable> table = Optional.empty();
@@ -119,7 +119,7 @@ public final class DowningNode {
   public DowningNode(
       NodeIncarnation self,
       DowningSettings settings,
-      Environment environment,
+      DowningEnvironment environment,
       LongSupplier nanoTime) {
     var start = nanoTime.getAsLong();
     this.self = self;
@@ -127,7 +127,7 @@ public final class DowningNode {
     this.environment = environment;
     this.clock = () -> nanoTime.getAsLong() - start;
     this.lease = new MemberLease(settings);
-    this.grantor = new Grantor(settings, environment);
+    this.grantor = new LeaseGrantor(settings, environment);
     lease.onNothingUnreachable(0);
   }
 

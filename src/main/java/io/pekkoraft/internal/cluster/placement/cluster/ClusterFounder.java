@@ -2,7 +2,7 @@ package io.pekkoraft.internal.cluster.placement.cluster;
 
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.core.common.util.Stopwatches;
+import io.pekkoraft.internal.core.common.util.ConditionDurations;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,8 +31,8 @@ final class ClusterFounder {
   private final PekkoCluster cluster;
   private final LongSupplier wallMillis;
   private final Function<PlacementTable, CompletionStage<?>> store;
-  private final Stopwatches<List<NodeIncarnation>> missing = new Stopwatches<>();
-  private final Stopwatches<Long> leasesRefused = new Stopwatches<>();
+  private final ConditionDurations<List<NodeIncarnation>> missing = new ConditionDurations<>();
+  private final ConditionDurations<Long> leasesRefused = new ConditionDurations<>();
   private CompletableFuture<?> storing = CompletableFuture.completedFuture(null);
   private long lastTickNanos;
 

@@ -7,11 +7,11 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ConditionDurations;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.LogLevels;
-import io.pekkoraft.internal.core.common.util.Stopwatches;
-import io.pekkoraft.internal.core.group.Explanations;
+import io.pekkoraft.internal.core.group.ExplanationCollector;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,7 +56,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private final Setup setup;
   private final PlacementGroup placement;
 
-  private final Stopwatches<Integer> presence = new Stopwatches<>();
+  private final ConditionDurations<Integer> presence = new ConditionDurations<>();
 
   /** The successors of recent leadership transfers by group, which reports may not show yet. */
   private final Map<String, RecentTransfer> recentTransfers = new HashMap<>();
@@ -202,7 +202,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
             (next, failure) ->
                 new TableResult(
                     Optional.ofNullable(next),
-                    Optional.ofNullable(failure).map(Causes::unwrapped)));
+                    Optional.ofNullable(failure).map(ExceptionCauses::unwrapped)));
   }
 
   /** After a failure, the table is read again with the next tick. */
@@ -342,7 +342,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
           .debug(
               "A step of {} has failed and will be retried. Cause: {}",
               move,
-              Causes.unwrapped(ended.failure()).toString());
+              ExceptionCauses.unwrapped(ended.failure()).toString());
     } else if (table.orElseThrow().moves().contains(move)) {
       if (ended.result() == ReplicaMove.StepResult.CONTINUE) {
         continueMove(move);
@@ -356,7 +356,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   // Leaders.
 
   private long nanoTime() {
-    return Ask.in(getContext().getSystem()).nanoTime();
+    return LocalAsk.in(getContext().getSystem()).nanoTime();
   }
 
   private LeaderPlanner leaderPlanner() {
@@ -389,7 +389,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       var admin = setup.groups().of(transfer.group()).admin();
       getContext()
           .pipeToSelf(
-              Explanations.of(
+              ExplanationCollector.of(
                       getContext().getSystem(),
                       transfer.group(),
                       Set.of(successor),

@@ -4,7 +4,7 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDir;
-import io.pekkoraft.internal.core.common.util.Stopwatches;
+import io.pekkoraft.internal.core.common.util.ConditionDurations;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -21,7 +21,7 @@ public final class ClusterObserver {
   /** How long a node outside the Pekko Cluster is away before it counts as departed. */
   private static final Duration DEPARTED_AFTER = Duration.ofSeconds(5);
 
-  private final Stopwatches<Integer> awayTimes = new Stopwatches<>();
+  private final ConditionDurations<Integer> awayTimes = new ConditionDurations<>();
 
   /**
    * The uid of the process that has each data directory, by the directory's number. The entry of a

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.cluster.placement.node;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.pekko.MailboxLookup;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
@@ -52,7 +52,7 @@ public final class LocalReplicas {
       var host =
           system.systemActorOf(
               host(peer.get(), stopped),
-              Mailboxes.nameInGroup("raft-replica-" + ++starts, group),
+              MailboxLookup.nameInGroup("raft-replica-" + ++starts, group),
               RaftDispatchers.PEERS);
       running.put(group, new Running(dataDir, host, stopped));
     }

@@ -8,7 +8,7 @@ import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.cluster.placement.node.SavedPlacement.RemovedPeer;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
 import io.pekkoraft.internal.core.group.PeerFactory;
@@ -194,7 +194,7 @@ public final class OwnDataDir {
                     new DeletionResult(
                         peer,
                         failure == null && isDeleted,
-                        Optional.ofNullable(failure).map(Causes::unwrapped))));
+                        Optional.ofNullable(failure).map(ExceptionCauses::unwrapped))));
       }
     }
   }

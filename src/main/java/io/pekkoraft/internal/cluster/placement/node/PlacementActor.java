@@ -28,11 +28,11 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.util.LibraryVersion;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.LogLevels;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.core.common.util.Release;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -268,7 +268,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   private long nanoTime() {
-    return Ask.in(getContext().getSystem()).nanoTime();
+    return LocalAsk.in(getContext().getSystem()).nanoTime();
   }
 
   private Duration since(long nanos) {
@@ -407,7 +407,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                 presentDataDirs,
                 membership,
                 new NodeReport.Label(
-                    settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
+                    settings.nodeName(), LibraryVersion.VERSION, setup.cluster().appVersion()),
                 known.machines().names()),
             gossip.reached(nanoTime()));
     // This completes the report above, which holds this map and not a copy of it.
@@ -415,7 +415,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   private void updateContacts(List<ClusterMember> members) {
-    contacts = Contacts.of(nodes, gossip.known(), table, members);
+    contacts = ContactPoints.of(nodes, gossip.known(), table, members);
     if (table.filter(nodes::areAllPresent).isEmpty()
         || since(firstTableAtNanos).compareTo(SEED_SEARCH_TIME) < 0) {
       contacts.addAll(setup.cluster().seedNodes());

@@ -4,8 +4,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.cluster.placement.plan.Recoveries.RecoveryGeneration;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.cluster.placement.plan.RecoveryHistory.RecoveryGeneration;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
 import io.pekkoraft.internal.core.group.NewGroup;
 import io.pekkoraft.internal.core.group.PeerStorage;
@@ -204,7 +204,7 @@ final class RecoveredGroupCheck {
         "The replica of the recovered group {} can't be prepared on this node. The node tries"
             + " again. If this warning repeats, check its disk. Cause: {}",
         group,
-        Causes.unwrapped(failure).toString());
+        ExceptionCauses.unwrapped(failure).toString());
     return false;
   }
 }

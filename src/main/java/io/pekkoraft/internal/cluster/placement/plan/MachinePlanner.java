@@ -4,7 +4,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.MachineState;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.cluster.placement.plan.Recoveries.RecoveryGeneration;
+import io.pekkoraft.internal.cluster.placement.plan.RecoveryHistory.RecoveryGeneration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

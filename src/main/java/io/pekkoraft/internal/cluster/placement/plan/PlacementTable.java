@@ -63,7 +63,7 @@ public record PlacementTable(
     SortedMap<Integer, DataDir> dataDirs,
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves,
-    Recoveries recoveries,
+    RecoveryHistory recoveries,
     int eventGroupCount,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Eviction> evictions,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> members,
@@ -192,7 +192,7 @@ public record PlacementTable(
         new TreeMap<>(),
         new TreeMap<>(),
         List.of(),
-        Recoveries.NONE,
+        RecoveryHistory.NONE,
         1,
         List.of(),
         List.of(),
@@ -405,7 +405,7 @@ public record PlacementTable(
     final SortedMap<Integer, DataDir> dataDirs;
     final SortedMap<String, SortedSet<Integer>> groups;
     final List<Move> moves;
-    Recoveries recoveries;
+    RecoveryHistory recoveries;
     int eventGroupCount;
     final List<Eviction> evictions;
     List<NodeIncarnation> members;
@@ -549,7 +549,7 @@ public record PlacementTable(
     return with(it -> it.eventGroupCount = next);
   }
 
-  PlacementTable withRecoveries(Recoveries next) {
+  PlacementTable withRecoveries(RecoveryHistory next) {
     return with(it -> it.recoveries = next);
   }
 

@@ -243,7 +243,7 @@ public record QuorumRecovery(
     return next.withGroup(group, members)
         .withRecoveries(
             next.recoveries()
-                .with(group, new Recoveries.RecoveryGeneration(groupId, choice.founder())));
+                .with(group, new RecoveryHistory.RecoveryGeneration(groupId, choice.founder())));
   }
 
   /** A lost data directory that stands for the replicas that a running directory has to discard. */

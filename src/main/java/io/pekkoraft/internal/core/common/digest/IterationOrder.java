@@ -66,7 +66,7 @@ final class IterationOrder {
 
   /** Whether the container is one of the sets and maps whose order version 0.3.0 checked. */
   static boolean isLinkedOrSorted(Object container) {
-    return Shape.isSorted(container)
+    return ValueShape.isSorted(container)
         || container instanceof LinkedHashSet
         || container instanceof LinkedHashMap
         || container instanceof scala.collection.SeqMap

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.core.common.digest;
 
 import com.fasterxml.jackson.databind.SerializerProvider;
-import io.pekkoraft.internal.core.common.digest.Shape.Composite;
-import io.pekkoraft.internal.core.common.digest.Shape.Container;
-import io.pekkoraft.internal.core.common.digest.Shape.Opaque;
-import io.pekkoraft.internal.core.common.digest.Shape.Scalar;
+import io.pekkoraft.internal.core.common.digest.ValueShape.Composite;
+import io.pekkoraft.internal.core.common.digest.ValueShape.Container;
+import io.pekkoraft.internal.core.common.digest.ValueShape.Opaque;
+import io.pekkoraft.internal.core.common.digest.ValueShape.Scalar;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import java.lang.reflect.Modifier;
@@ -150,13 +150,13 @@ public final class ReadBackComparison {
     if (isIgnoredTime(written) && written.getClass() == read.getClass()) {
       return Optional.empty();
     }
-    var shape = Shape.of(written, serializers);
+    var shape = ValueShape.of(written, serializers);
     if (shape instanceof Scalar) {
       // The equals of Scala's BigInt and BigDecimal accepts other kinds of numbers.
       var isOtherNumber = written instanceof Number && written.getClass() != read.getClass();
       return isOtherNumber ? otherType(written, read) : compareWithEquals(written, read);
     }
-    var copy = Shape.of(read, serializers);
+    var copy = ValueShape.of(read, serializers);
     if (shape instanceof Container container) {
       return copy instanceof Container other && container.family() == other.family()
           ? compareContainers(written, container, read, other)
@@ -246,10 +246,10 @@ public final class ReadBackComparison {
 
   /** Finds a difference that does not show in the present elements, but in later commands. */
   private static Optional<String> lostBehavior(Object written, Object read) {
-    if (Shape.hasComparator(written) && !Shape.hasComparator(read)) {
+    if (ValueShape.hasComparator(written) && !ValueShape.hasComparator(read)) {
       return Optional.of(" loses its comparator");
     }
-    return Shape.hasDefault(written) && !Shape.hasDefault(read)
+    return ValueShape.hasDefault(written) && !ValueShape.hasDefault(read)
         ? Optional.of(" loses its default value")
         : Optional.empty();
   }
@@ -268,7 +268,7 @@ public final class ReadBackComparison {
         original.isOrdered()
                 && !copy.isOrdered()
                 && (placesLaterElements || original.elements().size() > 1)
-            || placesLaterElements && Shape.isSorted(written) && !Shape.isSorted(read);
+            || placesLaterElements && ValueShape.isSorted(written) && !ValueShape.isSorted(read);
     return isLost
         ? otherType(written, read).map(change -> change + ", which does not keep its order")
         : Optional.empty();
@@ -382,7 +382,7 @@ public final class ReadBackComparison {
     if (value != null && isIgnoredTime(value)) {
       return 0;
     }
-    var shape = value == null ? new Scalar() : Shape.of(value, serializers);
+    var shape = value == null ? new Scalar() : ValueShape.of(value, serializers);
     var hash = 0L;
     if (shape instanceof Container container) {
       for (var element : container.elements()) {

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.common.digest;
 
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import java.io.NotSerializableException;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -182,7 +182,7 @@ public final class RoundTrip {
     var reason =
         jackson
             .map(JsonMappingException::getOriginalMessage)
-            .orElseGet(() -> Causes.root(failure).toString());
+            .orElseGet(() -> ExceptionCauses.root(failure).toString());
     var path = jackson.map(e -> pathOf(value, e)).orElse("");
     return (path.isEmpty() ? "" : "at " + value.getClass().getSimpleName() + path + ": ")
         + (reason.length() > MAX_CAUSE_LENGTH
@@ -234,6 +234,9 @@ public final class RoundTrip {
   }
 
   private static <E> Optional<E> find(Class<E> type, Throwable failure) {
-    return Causes.of(failure).stream().filter(type::isInstance).map(type::cast).findFirst();
+    return ExceptionCauses.of(failure).stream()
+        .filter(type::isInstance)
+        .map(type::cast)
+        .findFirst();
   }
 }

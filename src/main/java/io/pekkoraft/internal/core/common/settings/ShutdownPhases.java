@@ -22,7 +22,7 @@ public record ShutdownPhases(
    */
   public static ShutdownPhases of(ActorSystem<?> system) {
     var config = system.settings().config();
-    return config.hasPath("pekko-raft.persistence") || Includes.hasCluster(config)
+    return config.hasPath("pekko-raft.persistence") || IncludedConfigs.hasCluster(config)
         ? new ShutdownPhases(
             Optional.of(CoordinatedShutdown.PhaseClusterExitingDone()),
             CoordinatedShutdown.PhaseClusterShutdown(),

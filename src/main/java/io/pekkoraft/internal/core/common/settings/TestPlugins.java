@@ -29,7 +29,7 @@ public final class TestPlugins {
     return journal.startsWith(TEST_KIT)
         || persistence.getString("state.plugin").startsWith(TEST_KIT)
         || journal.equals("pekko.persistence.journal.inmem")
-            && !Includes.isWithoutJournal(config)
+            && !IncludedConfigs.isWithoutJournal(config)
             && persistence.getString("snapshot-store.plugin").startsWith("pekko.persistence.");
   }
 }

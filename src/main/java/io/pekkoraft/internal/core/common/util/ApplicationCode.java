@@ -68,7 +68,7 @@ public final class ApplicationCode {
         return false;
       }
       // Check the causes too: serializers and reflection wrap JVM errors in exceptions.
-      return Causes.of(thrown).stream()
+      return ExceptionCauses.of(thrown).stream()
           .noneMatch(
               cause ->
                   cause instanceof VirtualMachineError

@@ -68,7 +68,9 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     var executor =
         new CallbackExecutor(
             () -> system.dispatchers().lookup(selector),
-            task -> Timers.once(system.scheduler(), MAX_WAIT, task, RaftDispatchers.timers(system)),
+            task ->
+                SchedulerTimers.once(
+                    system.scheduler(), MAX_WAIT, task, RaftDispatchers.timers(system)),
             isSimulated ? Runnable::run : ForkJoinPool.commonPool());
     system.getWhenTerminated().thenRun(executor::terminated);
     return executor;

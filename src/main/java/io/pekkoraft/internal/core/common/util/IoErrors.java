@@ -31,7 +31,7 @@ final class IoErrors {
 
   /** Whether {@code thrown} or one of its causes is an I/O error. */
   static boolean caused(Throwable thrown) {
-    return Causes.of(thrown).stream()
+    return ExceptionCauses.of(thrown).stream()
         .anyMatch(cause -> isOneOf(IO_ERRORS, cause) && !isOneOf(INPUT_ERRORS, cause));
   }
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.core.common.util;
 
-import io.pekkoraft.internal.core.common.util.Job.Next;
+import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that owns a {@link Job}. It runs the job's steps, and between them the calls of other
- * threads, so the job needs no lock. Thread-safe.
+ * The actor that owns a {@link BackgroundJob}. It runs the job's steps, and between them the calls
+ * of other threads, so the job needs no lock. Thread-safe.
  */
-public final class JobActor<J extends Job> {
+public final class JobActor<J extends BackgroundJob> {
   private static final Logger LOG = LoggerFactory.getLogger(JobActor.class);
 
   /**

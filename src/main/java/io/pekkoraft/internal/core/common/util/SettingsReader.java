@@ -32,7 +32,7 @@ public final class SettingsReader {
    * @throws IllegalArgumentException if the record's constructor rejects a value
    */
   public static <R extends Record> R read(Class<R> type, Config raftConfig, String section) {
-    return Records.create(
+    return RecordReflection.create(
         type,
         component -> {
           var name = component.getName().replaceFirst("Bytes$", "Size");

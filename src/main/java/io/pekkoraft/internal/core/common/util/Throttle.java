@@ -43,7 +43,8 @@ public final class Throttle implements IntConsumer {
   }
 
   /**
-   * Counts a read, and returns the pause that must follow it. For a {@link Job}, which can't sleep.
+   * Counts a read, and returns the pause that must follow it. For a {@link BackgroundJob}, which
+   * can't sleep.
    */
   public Duration pauseAfter(int bytes) {
     return Duration.ofNanos(Math.max(0, reserve(bytes)));

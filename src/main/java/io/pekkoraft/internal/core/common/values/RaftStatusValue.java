@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.core.common.values;
 
-import static io.pekkoraft.internal.core.common.util.Records.with;
+import static io.pekkoraft.internal.core.common.util.RecordReflection.with;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;

@@ -15,7 +15,7 @@ import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
-import io.pekkoraft.internal.core.raft.rules.apply.Published;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.protocol.ClientMessage.PollNotifications;
 import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import java.time.Duration;
@@ -80,7 +80,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     void opened(LogIndex after);
 
     /** The answer to one {@link Message#FETCH}: at least one notification. */
-    void received(List<Published> notifications);
+    void received(List<SerializedNotification> notifications);
 
     /**
      * The actor has stopped.

@@ -12,7 +12,7 @@ import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.GroupJoined;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.PeerCreated;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.GroupDiscovered;
@@ -175,7 +175,7 @@ public final class GroupFormation {
       // A founder that is being moved has no recorded incarnation.
       Optional.ofNullable(initialConfiguration.incarnations().get(other))
           .map(known -> new GroupDiscovered(setup.id(), known, initialConfiguration))
-          .ifPresent(message -> network().send(other, new Envelope(identity.group(), message)));
+          .ifPresent(message -> network().send(other, new PeerEnvelope(identity.group(), message)));
     }
   }
 
@@ -285,7 +285,7 @@ public final class GroupFormation {
 
   // Messages from other peers.
 
-  public void receive(Envelope envelope) {
+  public void receive(PeerEnvelope envelope) {
     var message = envelope.message();
     if (!incarnationDurable || joining.isPresent() || message.from().equals(setup.id())) {
       return;
@@ -329,7 +329,7 @@ public final class GroupFormation {
   }
 
   /** Handles a message of a peer that belongs to a group. */
-  private void onMemberMessage(Envelope envelope) {
+  private void onMemberMessage(PeerEnvelope envelope) {
     var message = envelope.message();
     discoveryRequests.remove(message.from());
     groupsOfOthers.put(message.from(), envelope.group());
@@ -389,7 +389,7 @@ public final class GroupFormation {
             discoveredFounders(),
             receiverIncarnation,
             network().highestNumberOfDeletedGroup());
-    network().send(to, new Envelope(GroupId.NONE, discoverGroup));
+    network().send(to, new PeerEnvelope(GroupId.NONE, discoverGroup));
   }
 
   // Problems.

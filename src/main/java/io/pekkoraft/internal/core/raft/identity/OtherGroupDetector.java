@@ -7,7 +7,7 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.OtherGroup;
@@ -65,7 +65,7 @@ public final class OtherGroupDetector {
    * Records a message of another group. Publishes an event and answers the sender, at most once a
    * minute for each sender and group.
    */
-  public void heard(Envelope envelope) {
+  public void heard(PeerEnvelope envelope) {
     var from = envelope.message().from();
     var now = context.nanoTime();
     updateOtherLeader(envelope, now);
@@ -90,7 +90,7 @@ public final class OtherGroupDetector {
     }
   }
 
-  private void updateOtherLeader(Envelope envelope, long now) {
+  private void updateOtherLeader(PeerEnvelope envelope, long now) {
     var from = envelope.message().from();
     if (envelope.message() instanceof AppendEntries
         && wasFoundedByOthers()

@@ -4,7 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromMember;
@@ -51,7 +51,7 @@ public final class SenderCheck {
    * @param known the other peers as the current role knows them
    * @param leader the leader of the current term, if this peer knows it
    */
-  public Verdict check(Envelope envelope, KnownPeers known, Optional<PeerId> leader) {
+  public Verdict check(PeerEnvelope envelope, KnownPeers known, Optional<PeerId> leader) {
     var message = envelope.message();
     if (!envelope.group().equals(state.groupId()) && !(message instanceof DiscoverGroup)) {
       otherGroups.heard(envelope);

@@ -23,8 +23,8 @@ import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec.Encoded;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.util.Optional;
@@ -159,7 +159,7 @@ public final class CommandAdmission {
   }
 
   private long secondsUntilNext(TimerTable timers) {
-    var now = new Stamp(state.clock().nowMillis(), context.wallMillis());
+    var now = new EntryTimestamp(state.clock().nowMillis(), context.wallMillis());
     return Stream.of(Timer.Clock.values())
         .flatMap(clock -> timers.first(clock).stream())
         .mapToLong(timer -> Math.max(0, timer.remainingMillis(now)) / 1000)

@@ -21,14 +21,14 @@ public final class FollowerCatchUp {
   private static final Duration MAX_SILENCE = Duration.ofMinutes(5);
 
   private final RaftLog log;
-  private final Followers followers;
+  private final FollowerTracker followers;
   private final JournalPages pages;
   private final LeaderSnapshots snapshots;
   private final LeaderRetention retention;
 
   FollowerCatchUp(
       RaftLog log,
-      Followers followers,
+      FollowerTracker followers,
       JournalPages pages,
       LeaderSnapshots snapshots,
       LeaderRetention retention) {

@@ -50,10 +50,10 @@ public final class LeaderMembership implements KnownPeers {
   private final LeaderContact leaderContact;
   private final Term term;
   private final Replicator replicator;
-  private final Followers followers;
-  private final Heartbeats heartbeats;
+  private final FollowerTracker followers;
+  private final HeartbeatSender heartbeats;
   private final LeadershipTransfer transfer;
-  private final Successors successors;
+  private final TransferTargets successors;
   private final long electedAtNanos;
 
   private Optional<ChangeMembership> currentChange = Optional.empty();
@@ -82,9 +82,9 @@ public final class LeaderMembership implements KnownPeers {
       PeerState state,
       LeaderContact leaderContact,
       Replicator replicator,
-      Heartbeats heartbeats,
+      HeartbeatSender heartbeats,
       LeadershipTransfer transfer,
-      Successors successors) {
+      TransferTargets successors) {
     this.context = context;
     this.state = state;
     this.leaderContact = leaderContact;

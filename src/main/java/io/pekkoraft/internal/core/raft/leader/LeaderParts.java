@@ -7,13 +7,13 @@ import java.util.function.Supplier;
 /** The parts of a leader, which exist for one term. This class only creates and holds them. */
 public record LeaderParts(
     Replicator replicator,
-    Heartbeats heartbeats,
+    HeartbeatSender heartbeats,
     LeaderCommands commands,
     LeaderSessions sessions,
     LeaderReads reads,
     LeaderMembership membership,
     LeadershipTransfer transfer,
-    Successors successors) {
+    TransferTargets successors) {
 
   /**
    * Creates the parts for a peer that has just won an election.
@@ -28,7 +28,7 @@ public record LeaderParts(
     var applier = peer.applier();
     var replicator =
         new Replicator(context, state, peer.persistence(), outbox, peer.snapshots(), contact);
-    var heartbeats = new Heartbeats(context, state, outbox, replicator);
+    var heartbeats = new HeartbeatSender(context, state, outbox, replicator);
     var admission =
         new CommandAdmission(
             context,
@@ -39,7 +39,7 @@ public record LeaderParts(
             peer.snapshots(),
             peer.stateFault());
     var commands = new LeaderCommands(context, state, admission, applier.decoded(), replicator);
-    var successors = new Successors(context, state, contact, replicator, heartbeats, features);
+    var successors = new TransferTargets(context, state, contact, replicator, heartbeats, features);
     var transfer =
         new LeadershipTransfer(
             context,

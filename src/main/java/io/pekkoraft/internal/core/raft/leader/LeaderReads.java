@@ -43,7 +43,7 @@ public final class LeaderReads {
   private final Outbox outbox;
   private final Applier<?> applier;
   private final ReadReplies replies;
-  private final Heartbeats heartbeats;
+  private final HeartbeatSender heartbeats;
   private final HeartbeatRounds rounds;
   private final LogIndex firstOwnIndex;
   private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS_IN_FLIGHT);
@@ -68,7 +68,7 @@ public final class LeaderReads {
       Applier<?> applier,
       ReadReplies replies,
       Replicator replicator,
-      Heartbeats heartbeats) {
+      HeartbeatSender heartbeats) {
     this.context = context;
     this.state = state;
     this.outbox = outbox;

@@ -36,7 +36,7 @@ public final class LeadershipTransfer {
   private final LeaderContact leaderContact;
   private final TransferReply transferReply;
   private final Replicator replicator;
-  private final Successors successors;
+  private final TransferTargets successors;
   private Optional<PendingTransfer> currentTransfer = Optional.empty();
 
   /**
@@ -54,7 +54,7 @@ public final class LeadershipTransfer {
       LeaderContact leaderContact,
       TransferReply transferReply,
       Replicator replicator,
-      Successors successors) {
+      TransferTargets successors) {
     this.context = context;
     this.state = state;
     this.outbox = outbox;

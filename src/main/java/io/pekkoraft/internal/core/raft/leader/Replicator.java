@@ -17,9 +17,9 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.replication.Progress;
 import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
 
@@ -42,7 +42,7 @@ public final class Replicator {
   private final PeerState state;
   private final Outbox outbox;
   private final Term term;
-  private final Followers followers;
+  private final FollowerTracker followers;
   private final JournalPages pages;
   private final FollowerCatchUp catchUp;
   private final QuorumFirst quorumFirst;
@@ -69,7 +69,7 @@ public final class Replicator {
     this.state = state;
     this.outbox = outbox;
     this.term = state.term();
-    this.followers = new Followers(context, state, leaderContact);
+    this.followers = new FollowerTracker(context, state, leaderContact);
     this.pages = new JournalPages(context, state.log(), persistence);
     var snapshots = new LeaderSnapshots(context, state, outbox, peerSnapshots);
     var retention =
@@ -94,7 +94,7 @@ public final class Replicator {
     return firstOwnIndex;
   }
 
-  public Followers followers() {
+  public FollowerTracker followers() {
     return followers;
   }
 
@@ -162,7 +162,7 @@ public final class Replicator {
     }
     lastStampMillis = nowMillis;
     var wallMillis = entry.stamp() == null ? context.wallMillis() : entry.stamp().wallMillis();
-    return entry.withStamp(new Stamp(nowMillis, wallMillis));
+    return entry.withStamp(new EntryTimestamp(nowMillis, wallMillis));
   }
 
   public long lastStampMillis() {

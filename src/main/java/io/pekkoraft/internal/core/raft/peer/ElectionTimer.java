@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
  * then calls {@link #hasExpired}.
  */
 public final class ElectionTimer {
-  private final Alarm alarm;
+  private final ElectionAlarm alarm;
   private final RandomGenerator random;
   private final Supplier<ElectionTimeout> range;
   private final IntSupplier rank;
@@ -30,7 +30,10 @@ public final class ElectionTimer {
    * @param rank supplies the number of voters with a higher leader priority than this peer
    */
   ElectionTimer(
-      Alarm alarm, RandomGenerator random, Supplier<ElectionTimeout> range, IntSupplier rank) {
+      ElectionAlarm alarm,
+      RandomGenerator random,
+      Supplier<ElectionTimeout> range,
+      IntSupplier rank) {
     this.alarm = alarm;
     this.random = random;
     this.range = range;

@@ -7,10 +7,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The {@link Alarm} of a peer whose test moves the time in jumps, with Pekko's {@code ManualTime}.
- * See {@link ManualTimePeers} for the problem that such jumps cause.
+ * The {@link ElectionAlarm} of a peer whose test moves the time in jumps, with Pekko's {@code
+ * ManualTime}. See {@link ManualTimePeers} for the problem that such jumps cause.
  */
-final class ManualTimeAlarm extends Alarm {
+final class ManualTimeAlarm extends ElectionAlarm {
   private final LeaderContact leaderContact;
 
   ManualTimeAlarm(

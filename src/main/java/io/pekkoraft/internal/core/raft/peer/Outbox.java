@@ -3,7 +3,7 @@ package io.pekkoraft.internal.core.raft.peer;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import java.util.ArrayDeque;
@@ -49,7 +49,7 @@ public final class Outbox {
 
   /** Sends a message at once. The message must not depend on a change that is not durable yet. */
   public void sendNow(PeerId to, PeerMessage message) {
-    network.send(to, new Envelope(group, message));
+    network.send(to, new PeerEnvelope(group, message));
   }
 
   /**
@@ -57,14 +57,14 @@ public final class Outbox {
    * node.
    */
   public void sendCoalesced(PeerId to, PeerMessage message) {
-    network.sendCoalesced(to, new Envelope(group, message));
+    network.sendCoalesced(to, new PeerEnvelope(group, message));
   }
 
   /** Sends a message when all changes that the peer has made so far are durable. */
   public void sendWhenDurable(PeerId to, PeerMessage message) {
     var eventNumber = persistence.lastStagedEvent();
     if (persistence.isDurable(eventNumber)) {
-      network.send(to, new Envelope(group, message));
+      network.send(to, new PeerEnvelope(group, message));
       return;
     }
     var latest = new Held(eventNumber, to, message);
@@ -81,7 +81,7 @@ public final class Outbox {
     while (isReleasable(held.peekFirst())) {
       var next = held.removeFirst();
       if (!isReleasable(held.peekFirst()) || !next.isSupersededBy(held.peekFirst())) {
-        network.send(next.to(), new Envelope(group, next.message()));
+        network.send(next.to(), new PeerEnvelope(group, next.message()));
       }
     }
   }

@@ -77,7 +77,7 @@ public final class Peer {
     var alarm =
         context.manualTime().isPresent()
             ? new ManualTimeAlarm(actor.getSelf(), timers, leaderContact)
-            : new Alarm(
+            : new ElectionAlarm(
                 actor.getSelf(),
                 timers,
                 leaderContact.clock(),

@@ -22,9 +22,9 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.IncarnationMismatch;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.rules.election.TermAndVote;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.core.raft.rules.membership.Membership;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
@@ -234,8 +234,8 @@ public final class PeerState {
   }
 
   /** Continues the clock from the last stamp that the log or its snapshot has. */
-  void continueClock(Stamp ofSnapshot) {
-    var ofLog = log.lastStamp().orElse(Stamp.ZERO);
+  void continueClock(EntryTimestamp ofSnapshot) {
+    var ofLog = log.lastStamp().orElse(EntryTimestamp.ZERO);
     clock.continueFrom(Math.max(ofLog.elapsedMillis(), ofSnapshot.elapsedMillis()));
   }
 

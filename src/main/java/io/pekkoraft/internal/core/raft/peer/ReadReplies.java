@@ -7,7 +7,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
-import io.pekkoraft.internal.core.raft.rules.read.Freshness;
+import io.pekkoraft.internal.core.raft.rules.read.ReadFreshness;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,7 +20,7 @@ public final class ReadReplies {
   private final PeerContext context;
   private final PeerState state;
   private final Applier<?> applier;
-  private final Freshness freshness = new Freshness();
+  private final ReadFreshness freshness = new ReadFreshness();
   private final Map<Class<?>, Supplier<Object>> ownQueries = new LinkedHashMap<>();
 
   ReadReplies(PeerContext context, PeerState state, Applier<?> applier) {
@@ -34,7 +34,7 @@ public final class ReadReplies {
     ownQueries.put(type, answer);
   }
 
-  public Freshness freshness() {
+  public ReadFreshness freshness() {
     return freshness;
   }
 

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.raft.persistence;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.io.DataInputStream;
@@ -64,7 +64,7 @@ final class RuntimeStateFormat {
     var version = in.readInt();
     var restoredAt = LogIndex.of(in.readLong());
     var lastPublished = LogIndex.of(in.readLong());
-    var stamp = new Stamp(in.readLong(), in.readLong());
+    var stamp = new EntryTimestamp(in.readLong(), in.readLong());
     var sessionMillis = in.readLong();
     var timers = TimerTable.EMPTY;
     for (var left = in.readInt(); left > 0; left--) {

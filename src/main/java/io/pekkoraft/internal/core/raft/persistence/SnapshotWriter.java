@@ -6,7 +6,7 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.DataBehind;
@@ -200,7 +200,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       state = read(id);
     } catch (IOException | RuntimeException e) {
       var reason = "the snapshot " + id + " can't be loaded: " + SnapshotException.reason(e);
-      if (Causes.of(e).stream().anyMatch(DiskState.Unavailable.class::isInstance)) {
+      if (ExceptionCauses.of(e).stream().anyMatch(DiskState.Unavailable.class::isInstance)) {
         throw new SnapshotException(reason, e);
       }
       peer.tell(new NotLoaded(reason));
@@ -303,7 +303,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   /** Returns false if the disk or the heap has failed, so that a later attempt may succeed. */
   private static boolean isCausedByState(RoundTripException failure) {
-    return Causes.of(failure).stream()
+    return ExceptionCauses.of(failure).stream()
         .noneMatch(
             cause -> cause instanceof SnapshotException || cause instanceof OutOfMemoryError);
   }

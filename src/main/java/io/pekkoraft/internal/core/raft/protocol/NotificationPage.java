@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.core.raft.protocol;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.core.raft.rules.apply.Published;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,4 +12,5 @@ import java.util.Optional;
  *     has none yet
  * @param leader the leader that the peer knows, which is the first to apply a command
  */
-public record NotificationPage(List<Published> notifications, Optional<PeerId> leader) {}
+public record NotificationPage(
+    List<SerializedNotification> notifications, Optional<PeerId> leader) {}

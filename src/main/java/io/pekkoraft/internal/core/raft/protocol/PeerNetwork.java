@@ -43,13 +43,13 @@ public interface PeerNetwork {
   void unregister();
 
   /** Sends a message. Never blocks, and does not fail if the peer is not running. */
-  void send(PeerId to, Envelope envelope);
+  void send(PeerId to, PeerEnvelope envelope);
 
   /**
    * Sends a periodic heartbeat. The network may delay it briefly to coalesce it with the heartbeats
    * of other groups, so later messages may overtake it.
    */
-  default void sendCoalesced(PeerId to, Envelope envelope) {
+  default void sendCoalesced(PeerId to, PeerEnvelope envelope) {
     send(to, envelope);
   }
 
@@ -94,14 +94,14 @@ public interface PeerNetwork {
       }
 
       @Override
-      public void send(PeerId to, Envelope envelope) {
+      public void send(PeerId to, PeerEnvelope envelope) {
         if (filter.test(to, envelope.message())) {
           network.send(to, envelope);
         }
       }
 
       @Override
-      public void sendCoalesced(PeerId to, Envelope envelope) {
+      public void sendCoalesced(PeerId to, PeerEnvelope envelope) {
         if (filter.test(to, envelope.message())) {
           network.sendCoalesced(to, envelope);
         }

@@ -45,7 +45,7 @@ public sealed interface SelfMessage extends RaftMessage
   record Inspect(int entries, ActorRef<PeerDetails> replyTo) implements SelfMessage {}
 
   /** Asks for the peer's leadership. Only a leader that is ready replies. */
-  record GetLeadership(ActorRef<Leadership> replyTo) implements SelfMessage {}
+  record GetLeadership(ActorRef<LeadershipPeriod> replyTo) implements SelfMessage {}
 
   /**
    * The leader's actor with this name has failed while it ran for the peer in this term.

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.core.raft.role;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
-import io.pekkoraft.internal.core.raft.leader.Heartbeats;
+import io.pekkoraft.internal.core.raft.leader.HeartbeatSender;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
@@ -62,7 +62,7 @@ final class InterimLeader extends Role {
   Role start() {
     become.publishRole();
     electionTimer.restart();
-    new Heartbeats(context, state, outbox, replicator).sendImmediately();
+    new HeartbeatSender(context, state, outbox, replicator).sendImmediately();
     return this;
   }
 

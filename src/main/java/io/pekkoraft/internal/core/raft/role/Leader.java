@@ -8,8 +8,8 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.core.raft.identity.KnownPeers;
-import io.pekkoraft.internal.core.raft.leader.Followers;
-import io.pekkoraft.internal.core.raft.leader.Heartbeats;
+import io.pekkoraft.internal.core.raft.leader.FollowerTracker;
+import io.pekkoraft.internal.core.raft.leader.HeartbeatSender;
 import io.pekkoraft.internal.core.raft.leader.LeaderCommands;
 import io.pekkoraft.internal.core.raft.leader.LeaderMembership;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
@@ -17,7 +17,7 @@ import io.pekkoraft.internal.core.raft.leader.LeaderReads;
 import io.pekkoraft.internal.core.raft.leader.LeaderSessions;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
-import io.pekkoraft.internal.core.raft.leader.Successors;
+import io.pekkoraft.internal.core.raft.leader.TransferTargets;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature.Action;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
@@ -59,15 +59,15 @@ final class Leader extends Role {
   private static final HeartbeatTick HEARTBEAT = new HeartbeatTick();
 
   private final Term term;
-  private final Followers followers;
+  private final FollowerTracker followers;
   private final Replicator replicator;
-  private final Heartbeats heartbeats;
+  private final HeartbeatSender heartbeats;
   private final LeaderCommands commands;
   private final LeaderSessions sessions;
   private final LeaderReads reads;
   private final LeaderMembership membership;
   private final LeadershipTransfer transfer;
-  private final Successors successors;
+  private final TransferTargets successors;
   private final Supplier<PeerFacts.LeaderFacts> facts;
 
   Leader(

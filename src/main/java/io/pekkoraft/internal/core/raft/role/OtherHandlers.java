@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.core.raft.role;
 
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.core.raft.feature.Features;
+import io.pekkoraft.internal.core.raft.feature.PeerFeatures;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
@@ -37,12 +37,12 @@ import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
  */
 final class OtherHandlers {
   private final Peer peer;
-  private final Features features;
+  private final PeerFeatures features;
   private final RoleTransitions become;
   private final PeerInspector inspector;
   private boolean isStopped;
 
-  OtherHandlers(Peer peer, Features features, RoleTransitions become, PeerInspector inspector) {
+  OtherHandlers(Peer peer, PeerFeatures features, RoleTransitions become, PeerInspector inspector) {
     this.peer = peer;
     this.features = features;
     this.become = become;

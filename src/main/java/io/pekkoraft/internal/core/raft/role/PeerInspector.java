@@ -6,14 +6,14 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
-import io.pekkoraft.internal.core.raft.feature.Features;
+import io.pekkoraft.internal.core.raft.feature.PeerFeatures;
 import io.pekkoraft.internal.core.raft.follower.SnapshotInstaller;
 import io.pekkoraft.internal.core.raft.identity.OtherGroupDetector;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
-import io.pekkoraft.internal.core.raft.rules.diagnosis.Diagnosis;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerDiagnosis;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import java.util.ArrayList;
@@ -25,12 +25,12 @@ import java.util.stream.LongStream;
 
 /**
  * Reports a peer's state at one moment: its status, its details, and the facts from which {@code
- * Diagnosis} derives an explanation.
+ * PeerDiagnosis} derives an explanation.
  */
 record PeerInspector(
     Peer peer,
     PeerState state,
-    Features features,
+    PeerFeatures features,
     OtherGroupDetector otherGroups,
     RoleEvents events,
     Supplier<RoleStatus> currentRole) {
@@ -89,14 +89,15 @@ record PeerInspector(
   }
 
   Explanation explanation() {
-    return Diagnosis.about(facts(), peer.context().settings());
+    return PeerDiagnosis.about(facts(), peer.context().settings());
   }
 
   private Optional<LogPosition> incomingSnapshot() {
     return currentRole.get().snapshotInstaller().flatMap(SnapshotInstaller::receiving);
   }
 
-  static PeerFacts.LeaderFacts leaderFacts(LeaderParts parts, Features.LeaderFeatures features) {
+  static PeerFacts.LeaderFacts leaderFacts(
+      LeaderParts parts, PeerFeatures.LeaderFeatures features) {
     return new PeerFacts.LeaderFacts(
         parts.replicator().followers().silence(),
         parts.replicator().firstOwnIndex(),

@@ -16,8 +16,8 @@ import io.pekkoraft.internal.core.raft.peer.RaftEventLog;
 import io.pekkoraft.internal.core.raft.peer.SnapshotWorkers;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
@@ -27,7 +27,7 @@ import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
-import io.pekkoraft.internal.core.raft.rules.diagnosis.Diagnosis;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerDiagnosis;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.protocol.ClientMessage;
@@ -103,7 +103,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .onMessage(
             NotTaken.class,
             failure -> onFailed("new start", new SnapshotException(failure.reason())))
-        .onMessage(Envelope.class, this::onEnvelope)
+        .onMessage(PeerEnvelope.class, this::onEnvelope)
         .onMessage(SelfMessage.Stored.class, this::onStored)
         .onMessage(
             SelfMessage.PersistenceFailed.class,
@@ -182,7 +182,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     return becomeFollower(recovered.orElseThrow(), Optional.empty());
   }
 
-  private Behavior<RaftMessage> onEnvelope(Envelope envelope) {
+  private Behavior<RaftMessage> onEnvelope(PeerEnvelope envelope) {
     formation.ifPresent(it -> it.receive(envelope));
     return this;
   }
@@ -254,7 +254,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
 
   private Behavior<RaftMessage> onExplain(ClientMessage.Explain request) {
     var elapsed = Duration.ofNanos(nanoTime() - startedAtNanos);
-    request.replyTo().tell(Diagnosis.whileRecovering(status(), elapsed));
+    request.replyTo().tell(PeerDiagnosis.whileRecovering(status(), elapsed));
     return this;
   }
 

@@ -13,7 +13,7 @@ import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature.Action;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
@@ -51,7 +51,7 @@ import org.apache.pekko.pattern.StatusReply;
  * {@link PreCandidate}, {@link Candidate} and {@link Leader} add the rules of their role. Each
  * message handler returns the role that handles the next message.
  *
- * <p>A message from another peer arrives in an {@code Envelope}. {@link #onEnvelope} checks its
+ * <p>A message from another peer arrives in an {@code PeerEnvelope}. {@link #onEnvelope} checks its
  * term, and only then passes the message itself to the handlers that a role lists in {@code
  * createReceive}.
  *
@@ -97,7 +97,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     var rules =
         ofRole
             // Check the term of each message from another peer, and answer candidates.
-            .onMessage(Envelope.class, this::onEnvelope)
+            .onMessage(PeerEnvelope.class, this::onEnvelope)
             .onMessage(PreVote.class, stay(this::onPreVote))
             .onMessage(RequestVote.class, this::onRequestVote)
             // Write the persistent state, and apply the committed entries.
@@ -122,7 +122,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   // All servers: a newer term makes the peer a follower (§5.1).
 
-  private Behavior<RaftMessage> onEnvelope(Envelope envelope) throws Exception {
+  private Behavior<RaftMessage> onEnvelope(PeerEnvelope envelope) throws Exception {
     var verdict = become.senderCheck().check(envelope, knownPeers(), leader());
     if (verdict != SenderCheck.Verdict.ACCEPT) {
       // The sender or this peer has lost its disk, or belongs to another group.

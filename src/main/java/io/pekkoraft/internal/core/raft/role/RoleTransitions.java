@@ -3,7 +3,7 @@ package io.pekkoraft.internal.core.raft.role;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.Invariant;
-import io.pekkoraft.internal.core.raft.feature.Features;
+import io.pekkoraft.internal.core.raft.feature.PeerFeatures;
 import io.pekkoraft.internal.core.raft.identity.SenderCheck;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.peer.Peer;
@@ -14,11 +14,12 @@ import java.util.Optional;
 
 /**
  * Changes the role of a peer (Figure 4). Each method ends the current role, creates the next role
- * with its {@link Features}, and starts it. The rules of Figure 2 are in the roles, and not here.
+ * with its {@link PeerFeatures}, and starts it. The rules of Figure 2 are in the roles, and not
+ * here.
  */
 final class RoleTransitions {
   private final Peer peer;
-  private final Features features;
+  private final PeerFeatures features;
   private final SenderCheck senderCheck;
   private final RoleEvents events;
   private final PeerInspector inspector;
@@ -30,7 +31,7 @@ final class RoleTransitions {
    */
   RoleTransitions(Peer peer, Recovered recovered) {
     this.peer = peer;
-    this.features = new Features(peer, recovered);
+    this.features = new PeerFeatures(peer, recovered);
     this.senderCheck = new SenderCheck(peer.context(), peer.state(), peer.outbox());
     this.events = new RoleEvents(peer.context(), peer.state(), peer.transferReply());
     this.inspector =

@@ -47,7 +47,7 @@ final class BatchFormat {
    * @param recordBytes the total size of {@code records}, in bytes
    */
   static ByteBuffer header(
-      Segment.Header segmentHeader, long position, int recordBytes, List<LogRecord> records) {
+      WalSegment.Header segmentHeader, long position, int recordBytes, List<LogRecord> records) {
     var crc = checksum(segmentHeader, position, recordBytes);
     records.forEach(record -> crc.update(record.bytes().slice()));
     return ByteBuffer.allocate(HEADER_BYTES)
@@ -58,7 +58,7 @@ final class BatchFormat {
   }
 
   /** Whether a valid batch begins at {@code offset} of a segment's content. */
-  static boolean isBatch(Segment segment, ByteBuffer content, int offset) {
+  static boolean isBatch(WalSegment segment, ByteBuffer content, int offset) {
     if (offset > content.limit() - HEADER_BYTES
         || content.getLong(offset) != segment.start() + offset) {
       return false;
@@ -81,7 +81,7 @@ final class BatchFormat {
    * Visits the records of the valid batch at {@code offset}, and returns the offset after the
    * batch.
    */
-  static int read(Segment segment, ByteBuffer content, int offset, Visitor visitor) {
+  static int read(WalSegment segment, ByteBuffer content, int offset, Visitor visitor) {
     int recordBytes = recordBytes(content, offset);
     ByteBuffer records = content.slice(offset + HEADER_BYTES, recordBytes);
     while (records.hasRemaining()) {
@@ -97,7 +97,7 @@ final class BatchFormat {
     void visit(LogRecord record, long position);
   }
 
-  private static CRC32C checksum(Segment.Header segmentHeader, long position, int recordBytes) {
+  private static CRC32C checksum(WalSegment.Header segmentHeader, long position, int recordBytes) {
     var crc = new CRC32C();
     crc.update(
         ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES)

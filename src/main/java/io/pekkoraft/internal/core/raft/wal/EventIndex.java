@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
 final class EventIndex {
   private static final long NO_POSITION = 0;
 
-  private final Segments segments;
+  private final WalSegments segments;
   private final Map<String, Events> byId = new HashMap<>();
 
   /** The events of one persistence id. */
@@ -41,7 +41,7 @@ final class EventIndex {
     private final EventPositions positions = new EventPositions();
   }
 
-  EventIndex(Segments segments) {
+  EventIndex(WalSegments segments) {
     this.segments = segments;
   }
 
@@ -137,7 +137,7 @@ final class EventIndex {
    * #put} may call this method. The search holds no lock, because it visits every event of the
    * journal.
    */
-  List<RecordLocation> neededIn(List<Segment> chosen) {
+  List<RecordLocation> neededIn(List<WalSegment> chosen) {
     // A position lies within one of the segments if an odd number of these bounds precede it.
     long[] bounds =
         chosen.stream()
@@ -194,7 +194,7 @@ final class EventIndex {
   }
 
   private RecordLocation locate(String persistenceId, long sequenceNr, long position, int size) {
-    Segment segment = segments.containing(position);
+    WalSegment segment = segments.containing(position);
     return new RecordLocation(
         persistenceId, sequenceNr, segment, (int) (position - segment.start()), size);
   }

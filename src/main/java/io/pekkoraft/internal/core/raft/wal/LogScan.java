@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Reads all segments of a journal's log, compares them with the {@link Manifest}, and builds the
+ * Reads all segments of a journal's log, compares them with the {@link WalManifest}, and builds the
  * {@link EventIndex}. Changes no file. Invalid bytes mean one of three things:
  *
  * <ul>
@@ -27,9 +27,9 @@ import java.util.function.Consumer;
 final class LogScan {
   private final Path directory;
   private final Consumer<String> onDamage;
-  private final Segments segments = new Segments();
+  private final WalSegments segments = new WalSegments();
   private final EventIndex index = new EventIndex(segments);
-  private Manifest manifest = Manifest.ofNewJournal();
+  private WalManifest manifest = WalManifest.ofNewJournal();
   private Optional<String> lostEnd = Optional.empty();
   private ByteBuffer lastBatch = ByteBuffer.allocate(0);
 
@@ -71,7 +71,7 @@ final class LogScan {
   }
 
   /** The first damage in a sealed segment that would keep the log from being opened. */
-  static Optional<String> damageOf(Segment sealed) throws IOException {
+  static Optional<String> damageOf(WalSegment sealed) throws IOException {
     var content = ByteBuffer.allocate(Math.toIntExact(sealed.end() - sealed.start()));
     try (var channel = FileChannel.open(sealed.file())) {
       RecordReader.fill(content, channel, 0);
@@ -79,8 +79,8 @@ final class LogScan {
       return Optional.of("the file [" + sealed + "] is missing");
     }
     int end = 0;
-    if (Segment.Header.decode(content).equals(Optional.of(sealed.header()))) {
-      end = Segment.HEADER_BYTES;
+    if (WalSegment.Header.decode(content).equals(Optional.of(sealed.header()))) {
+      end = WalSegment.HEADER_BYTES;
       while (BatchFormat.isBatch(sealed, content, end)) {
         end += BatchFormat.size(BatchFormat.recordBytes(content, end));
       }
@@ -94,7 +94,7 @@ final class LogScan {
   static boolean isJournal(Path directory) {
     try {
       return Files.isDirectory(directory)
-          && (Files.exists(directory.resolve(Manifest.FILE))
+          && (Files.exists(directory.resolve(WalManifest.FILE))
               || !SegmentFiles.list(directory).isEmpty());
     } catch (IOException e) {
       throw new WalException.NotOpened(
@@ -120,12 +120,12 @@ final class LogScan {
   }
 
   /** The manifest; that of a new journal if the directory has no valid one. */
-  Manifest manifest() {
+  WalManifest manifest() {
     return manifest;
   }
 
   /** The segments; none if the directory has no log. */
-  Segments segments() {
+  WalSegments segments() {
     return segments;
   }
 
@@ -145,26 +145,26 @@ final class LogScan {
 
   private void readManifest() throws IOException {
     try {
-      manifest = Manifest.read(directory).orElse(manifest);
+      manifest = WalManifest.read(directory).orElse(manifest);
     } catch (ChecksummedFile.Damaged e) {
       onDamage.accept(e.getMessage());
     }
   }
 
-  private void scanListed(Manifest.Extent extent) throws IOException {
+  private void scanListed(WalManifest.Extent extent) throws IOException {
     boolean isNewest = extent.equals(manifest.newest());
     Path file = SegmentFiles.file(directory, extent.number());
     var segment =
-        new Segment(
-            file, new Segment.Header(manifest.journalId(), extent.number(), extent.start()));
+        new WalSegment(
+            file, new WalSegment.Header(manifest.journalId(), extent.number(), extent.start()));
     long recordedBytes = extent.end() - extent.start();
     ByteBuffer content = content(file, isNewest ? Integer.MAX_VALUE : recordedBytes);
-    var header = Segment.Header.decode(content);
+    var header = WalSegment.Header.decode(content);
     int end = scanBatches(segment, content, isNewest);
     if (header.isPresent() && !header.get().equals(segment.header())) {
       onDamage.accept("the file [" + file + "] belongs to another journal or segment");
-    } else if (header.isEmpty() && end > Segment.HEADER_BYTES) {
-      onDamage.accept(damaged(file, 0, Segment.HEADER_BYTES));
+    } else if (header.isEmpty() && end > WalSegment.HEADER_BYTES) {
+      onDamage.accept(damaged(file, 0, WalSegment.HEADER_BYTES));
     } else if (header.isEmpty() || end < recordedBytes) {
       String loss =
           Files.exists(file)
@@ -193,13 +193,13 @@ final class LogScan {
         continue;
       }
       ByteBuffer content = content(file, Integer.MAX_VALUE);
-      var segment = Segment.Header.decode(content).map(header -> new Segment(file, header));
+      var segment = WalSegment.Header.decode(content).map(header -> new WalSegment(file, header));
       if (segment.isEmpty()
           || !file.equals(next)
-          || nextBatch(segment.get(), content, Segment.HEADER_BYTES) >= 0) {
+          || nextBatch(segment.get(), content, WalSegment.HEADER_BYTES) >= 0) {
         onDamage.accept(
             "the file ["
-                + directory.resolve(Manifest.FILE)
+                + directory.resolve(WalManifest.FILE)
                 + "] is missing, or does not list ["
                 + file
                 + "]");
@@ -209,9 +209,9 @@ final class LogScan {
   }
 
   /** Indexes the valid batches of a segment, and returns the offset after the last one. */
-  private int scanBatches(Segment segment, ByteBuffer content, boolean keepLastBatch) {
+  private int scanBatches(WalSegment segment, ByteBuffer content, boolean keepLastBatch) {
     segments.add(segment);
-    int end = Segment.HEADER_BYTES;
+    int end = WalSegment.HEADER_BYTES;
     int last = end;
     for (int at = nextBatch(segment, content, end);
         at >= 0;
@@ -231,7 +231,7 @@ final class LogScan {
   }
 
   /** The offset of the next valid batch; -1 if there is none. */
-  private static int nextBatch(Segment segment, ByteBuffer content, int from) {
+  private static int nextBatch(WalSegment segment, ByteBuffer content, int from) {
     for (int offset = from; offset < content.limit(); offset += BatchFormat.ALIGNMENT) {
       if (BatchFormat.isBatch(segment, content, offset)) {
         return offset;

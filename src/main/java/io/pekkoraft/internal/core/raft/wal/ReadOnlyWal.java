@@ -141,7 +141,8 @@ public final class ReadOnlyWal implements AutoCloseable {
 
   /** Passes all events of a persistence id to {@code listener}, except deleted ones. */
   public void read(String persistenceId, Listener listener) {
-    try (var replay = new Replay(scan.index(), persistenceId, 1, Long.MAX_VALUE, Long.MAX_VALUE)) {
+    try (var replay =
+        new EventReplay(scan.index(), persistenceId, 1, Long.MAX_VALUE, Long.MAX_VALUE)) {
       while (replay.hasNext()) {
         try {
           replay.next().map(ReadOnlyWal::toEvent).ifPresent(listener::event);

@@ -7,7 +7,7 @@ package io.pekkoraft.internal.core.raft.wal;
  * @param size the size of the record, in bytes
  */
 record RecordLocation(
-    String persistenceId, long sequenceNr, Segment segment, int offset, int size) {
+    String persistenceId, long sequenceNr, WalSegment segment, int offset, int size) {
   int endOffset() {
     return offset + size;
   }

@@ -14,7 +14,7 @@ final class RecordReader implements AutoCloseable {
   /** Also limits the direct buffer that the JDK keeps for each thread that reads. */
   private static final int MAX_READ_BYTES = 256 * 1024;
 
-  private Segment segment;
+  private WalSegment segment;
   private FileChannel channel;
 
   /** The part of the segment's file that begins at the offset {@code windowStart}. */
@@ -59,7 +59,7 @@ final class RecordReader implements AutoCloseable {
     }
   }
 
-  private void open(Segment next) throws IOException {
+  private void open(WalSegment next) throws IOException {
     if (next != segment) {
       close();
       channel = FileChannel.open(next.file());

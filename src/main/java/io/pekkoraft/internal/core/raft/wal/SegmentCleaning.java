@@ -20,15 +20,15 @@ record SegmentCleaning(int segmentBytes) {
    *
    * @param sealed all segments except the newest, which is still empty
    */
-  List<Segment> choose(Collection<Segment> sealed) {
-    List<Segment> emptiestFirst = new ArrayList<>(sealed);
+  List<WalSegment> choose(Collection<WalSegment> sealed) {
+    List<WalSegment> emptiestFirst = new ArrayList<>(sealed);
     emptiestFirst.sort(
         Comparator.comparingDouble(segment -> (double) segment.neededBytes() / fileBytes(segment)));
     long excess = excessBytes(sealed);
     long copied = 0;
     int count = 0;
     while (excess > segmentBytes && copied < segmentBytes / 2) {
-      Segment segment = emptiestFirst.get(count++);
+      WalSegment segment = emptiestFirst.get(count++);
       excess -= fileBytes(segment);
       copied += segment.neededBytes();
     }
@@ -40,17 +40,17 @@ record SegmentCleaning(int segmentBytes) {
    * segments may remain beyond the goal: one that {@link #choose} tolerates, one with the copies,
    * and the newest.
    */
-  long reclaimableBytes(Collection<Segment> all) {
+  long reclaimableBytes(Collection<WalSegment> all) {
     return excessBytes(all) - 3L * segmentBytes;
   }
 
-  private long excessBytes(Collection<Segment> segments) {
+  private long excessBytes(Collection<WalSegment> segments) {
     return segments.stream()
         .mapToLong(segment -> fileBytes(segment) - 2 * segment.neededBytes())
         .sum();
   }
 
-  private long fileBytes(Segment segment) {
+  private long fileBytes(WalSegment segment) {
     return Math.max(segmentBytes, segment.end() - segment.start());
   }
 }

@@ -56,17 +56,17 @@ final class SegmentFiles {
   }
 
   /** Creates a segment. Its header is on disk before the file gets its name. */
-  Segment create(Segment.Header header) throws IOException {
+  WalSegment create(WalSegment.Header header) throws IOException {
     Path spare =
         spares.isEmpty() ? directory.resolve(header.number() + SPARE_SUFFIX) : spares.pollFirst();
     SegmentWriter.writeHeader(spare, header);
     Path file = Files.move(spare, file(directory, header.number()), StandardCopyOption.ATOMIC_MOVE);
     DataDirectory.sync(directory);
-    return new Segment(file, header);
+    return new WalSegment(file, header);
   }
 
   /** Removes the segments that {@code manifest} does not list. The manifest must be on disk. */
-  void removeUnlisted(Manifest manifest) throws IOException {
+  void removeUnlisted(WalManifest manifest) throws IOException {
     var listed =
         manifest.segments().stream()
             .map(extent -> file(directory, extent.number()))

@@ -64,7 +64,7 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
   }
 
   /** Returns whether the segment is gone. */
-  private boolean evacuate(Segment segment) {
+  private boolean evacuate(WalSegment segment) {
     change(() -> log.evacuate(segment));
     return !log.sealed().contains(segment);
   }

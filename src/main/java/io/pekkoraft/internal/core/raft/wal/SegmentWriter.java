@@ -24,7 +24,7 @@ final class SegmentWriter implements AutoCloseable {
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(BLOCK_BYTES + BatchFormat.ALIGNMENT);
 
-  private final Segment segment;
+  private final WalSegment segment;
   private final int segmentBytes;
   private final ByteBuffer buffer;
   private final FileChannel channel;
@@ -45,7 +45,8 @@ final class SegmentWriter implements AutoCloseable {
    * @param segmentBytes the size up to which the file is preallocated, in bytes
    * @param buffer a direct buffer that this writer may overwrite
    */
-  SegmentWriter(Segment segment, int end, int segmentBytes, ByteBuffer buffer) throws IOException {
+  SegmentWriter(WalSegment segment, int end, int segmentBytes, ByteBuffer buffer)
+      throws IOException {
     this.segment = segment;
     this.end = end;
     this.segmentBytes = segmentBytes;
@@ -56,7 +57,7 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /** Writes the header of a segment to a file, and creates the file if necessary. */
-  static void writeHeader(Path file, Segment.Header header) throws IOException {
+  static void writeHeader(Path file, WalSegment.Header header) throws IOException {
     try (FileChannel channel =
         DataDirectory.openPrivate(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       ByteBuffer bytes = header.encode();
@@ -81,7 +82,7 @@ final class SegmentWriter implements AutoCloseable {
     return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
-  Segment segment() {
+  WalSegment segment() {
     return segment;
   }
 

@@ -26,12 +26,12 @@ final class SegmentedLog implements AutoCloseable {
 
   private final Path directory;
   private final int segmentBytes;
-  private final Segments segments;
+  private final WalSegments segments;
   private final EventIndex index;
   private final SegmentFiles files;
   private final SegmentCleaning cleaning;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
-  private volatile Manifest manifest;
+  private volatile WalManifest manifest;
 
   /** Writes the newest segment; null unless the log is open. */
   private SegmentWriter newest;
@@ -78,7 +78,7 @@ final class SegmentedLog implements AutoCloseable {
    * is written after a failed write.
    */
   private synchronized void resume(ByteBuffer lastBatch) throws IOException {
-    Segment last = segments.newest();
+    WalSegment last = segments.newest();
     newest = new SegmentWriter(last, (int) (last.end() - last.start()), segmentBytes, buffer);
     if (last.end() > manifest.newest().end()) {
       newest.rewrite(newest.end() - lastBatch.remaining(), lastBatch);
@@ -95,7 +95,7 @@ final class SegmentedLog implements AutoCloseable {
     return index;
   }
 
-  Manifest manifest() {
+  WalManifest manifest() {
     return manifest;
   }
 
@@ -118,7 +118,7 @@ final class SegmentedLog implements AutoCloseable {
 
   /** Whether a batch fits into the newest segment. An empty segment takes a batch of any size. */
   private boolean fits(long bytes) {
-    return newest.end() == Segment.HEADER_BYTES || newest.end() + bytes <= segmentBytes;
+    return newest.end() == WalSegment.HEADER_BYTES || newest.end() + bytes <= segmentBytes;
   }
 
   private void write(List<LogRecord> records) throws IOException {
@@ -151,7 +151,7 @@ final class SegmentedLog implements AutoCloseable {
    */
   void startSegment() throws IOException {
     roll(manifest);
-    List<Segment> chosen = cleaning.choose(segments.sealed());
+    List<WalSegment> chosen = cleaning.choose(segments.sealed());
     if (!chosen.isEmpty()) {
       write(readNeeded(chosen));
     }
@@ -163,14 +163,14 @@ final class SegmentedLog implements AutoCloseable {
     roll(manifest);
   }
 
-  List<Segment> sealed() {
+  List<WalSegment> sealed() {
     return List.copyOf(segments.sealed());
   }
 
   /**
    * Copies the needed records of a sealed segment and removes it, unless one of them is unreadable.
    */
-  void evacuate(Segment segment) throws IOException {
+  void evacuate(WalSegment segment) throws IOException {
     List<LogRecord> copies;
     try {
       copies = readNeeded(List.of(segment));
@@ -188,7 +188,7 @@ final class SegmentedLog implements AutoCloseable {
    * Copies the needed records of a sealed segment if they fill less than half of its file, unless
    * one of them is unreadable. The start of the next segment then removes it.
    */
-  void copyIfSparse(Segment segment) throws IOException {
+  void copyIfSparse(WalSegment segment) throws IOException {
     List<LogRecord> copies;
     try {
       if (segment.neededBytes() == 0 || 2 * segment.neededBytes() >= Files.size(segment.file())) {
@@ -204,7 +204,7 @@ final class SegmentedLog implements AutoCloseable {
     write(copies);
   }
 
-  private List<LogRecord> readNeeded(List<Segment> chosen) throws IOException {
+  private List<LogRecord> readNeeded(List<WalSegment> chosen) throws IOException {
     List<RecordLocation> needed = index.neededIn(chosen);
     List<LogRecord> copies = new ArrayList<>();
     try (var reader = new RecordReader()) {
@@ -216,12 +216,12 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /** Starts an empty segment, and saves {@code next} with that segment and the needed ones. */
-  private synchronized void roll(Manifest next) throws IOException {
+  private synchronized void roll(WalManifest next) throws IOException {
     long start = segments.all().isEmpty() ? 0 : end();
-    Segment created =
-        files.create(new Segment.Header(next.journalId(), next.newest().number() + 1, start));
-    List<Segment> kept = new ArrayList<>(segments.all());
-    for (Segment segment : kept) {
+    WalSegment created =
+        files.create(new WalSegment.Header(next.journalId(), next.newest().number() + 1, start));
+    List<WalSegment> kept = new ArrayList<>(segments.all());
+    for (WalSegment segment : kept) {
       // The count decides which files are removed.
       Invariant.check(
           segment.neededBytes() >= 0,
@@ -231,11 +231,11 @@ final class SegmentedLog implements AutoCloseable {
     }
     kept.removeIf(segment -> segment.neededBytes() == 0);
     kept.add(created);
-    save(next.withSegments(kept.stream().map(Segment::extent).toList()));
+    save(next.withSegments(kept.stream().map(WalSegment::extent).toList()));
     segments.add(created);
     segments.retain(kept);
     closeWriter();
-    newest = new SegmentWriter(created, Segment.HEADER_BYTES, segmentBytes, buffer);
+    newest = new SegmentWriter(created, WalSegment.HEADER_BYTES, segmentBytes, buffer);
     files.removeUnlisted(manifest);
   }
 
@@ -263,7 +263,7 @@ final class SegmentedLog implements AutoCloseable {
     save(manifest.withLossAccepted());
   }
 
-  private void save(Manifest next) throws IOException {
+  private void save(WalManifest next) throws IOException {
     Invariant.checkHeld(this);
     next.write(directory);
     manifest = next;
@@ -274,7 +274,7 @@ final class SegmentedLog implements AutoCloseable {
   public synchronized void close() throws IOException {
     if (newest != null) {
       closeWriter();
-      if (Manifest.read(directory)
+      if (WalManifest.read(directory)
           .filter(found -> found.journalId() == manifest.journalId())
           .isPresent()) {
         saveEnd();

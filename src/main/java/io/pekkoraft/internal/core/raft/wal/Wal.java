@@ -265,7 +265,7 @@ final class Wal implements AutoCloseable {
       String persistenceId, long from, long to, long max, Consumer<WalEvent> onEvent)
       throws IOException {
     checkOpen();
-    try (var replay = new Replay(log.index(), persistenceId, from, to, max)) {
+    try (var replay = new EventReplay(log.index(), persistenceId, from, to, max)) {
       while (replay.hasNext()) {
         checkOpen();
         replay.next().ifPresent(onEvent);

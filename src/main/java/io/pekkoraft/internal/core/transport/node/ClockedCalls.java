@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.core.transport.node;
 
-import io.pekkoraft.internal.core.common.util.Ask;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.transport.request.NodeService;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -49,7 +49,8 @@ public record ClockedCalls(RaftNode node, String service) {
     node.call(to, service, stamped(content), timeout, part -> earlierParts.accept(received(part)))
         .thenApply(reply -> map(reply, this::received))
         .whenComplete(
-            (reply, failure) -> Ask.completing(result).accept(reply, Causes.unwrapped(failure)));
+            (reply, failure) ->
+                LocalAsk.completing(result).accept(reply, ExceptionCauses.unwrapped(failure)));
     return result;
   }
 

@@ -5,13 +5,13 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
-import io.pekkoraft.internal.core.common.util.Timers;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.transport.LocalPeers;
 import io.pekkoraft.internal.core.transport.NodeCounters;
 import io.pekkoraft.internal.core.transport.NodeCounters.DropCounters;
@@ -117,7 +117,8 @@ public final class RaftNode implements Extension {
     this.address = AddressFromURIString.parse(nodeTransport.self());
     var format = new ClientMessageFormat(SerializationExtension.get(system));
     this.nodeFailureDetector =
-        new NodeFailureDetector(nodeTransport, peerAddresses, settings, Ask.in(system)::nanoTime);
+        new NodeFailureDetector(
+            nodeTransport, peerAddresses, settings, LocalAsk.in(system)::nanoTime);
     this.outboundRequests =
         new OutboundRequests(this::scheduleOnce, nodeTransport, format, settings.maxPending());
     this.inboundRequests =
@@ -249,7 +250,7 @@ public final class RaftNode implements Extension {
   }
 
   private Cancellable scheduleOnce(Duration delay, Runnable task) {
-    return Timers.once(scheduler, delay, task, dispatcher);
+    return SchedulerTimers.once(scheduler, delay, task, dispatcher);
   }
 
   /**
@@ -393,7 +394,7 @@ public final class RaftNode implements Extension {
    * Sends a message to a peer on another node, without waiting for a reply. If the message answers
    * a coalesced heartbeat, it may wait to be coalesced with the replies of other groups.
    */
-  public void send(Address node, String group, PeerId to, Envelope envelope) {
+  public void send(Address node, String group, PeerId to, PeerEnvelope envelope) {
     var delivery = delivery(group, to, envelope);
     if (unansweredHeartbeats.removeIfAnsweredBy(delivery)) {
       heartbeatCoalescer.add(node, delivery);
@@ -403,11 +404,11 @@ public final class RaftNode implements Extension {
   }
 
   /** Sends a heartbeat, which may wait to be coalesced with those of other groups. */
-  public void sendCoalesced(Address node, String group, PeerId to, Envelope envelope) {
+  public void sendCoalesced(Address node, String group, PeerId to, PeerEnvelope envelope) {
     heartbeatCoalescer.add(node, delivery(group, to, envelope));
   }
 
-  private PeerDelivery delivery(String group, PeerId to, Envelope envelope) {
+  private PeerDelivery delivery(String group, PeerId to, PeerEnvelope envelope) {
     return new PeerDelivery(nodeTransport.self(), group, envelope.message().from(), to, envelope);
   }
 

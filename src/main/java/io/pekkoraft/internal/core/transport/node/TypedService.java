@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.transport.node;
 
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.core.transport.request.NodeService;
@@ -82,7 +82,8 @@ public final class TypedService<Q, R> {
         .exceptionally(
             failure ->
                 StatusReply.error(
-                    new ChangeRefused(ChangeRefused.Reason.FAILED, Causes.reasonOf(failure))));
+                    new ChangeRefused(
+                        ChangeRefused.Reason.FAILED, ExceptionCauses.reasonOf(failure))));
   }
 
   /**
@@ -90,7 +91,7 @@ public final class TypedService<Q, R> {
    * result does not hang when the actor system terminates.
    *
    * @param node empty for this node
-   * @return see {@link Causes#reasonOf} for the reason of a failure
+   * @return see {@link ExceptionCauses#reasonOf} for the reason of a failure
    */
   public CompletableFuture<R> call(Optional<Address> node, Q request, Duration timeout) {
     var isLocal = node.isEmpty() || node.equals(calls.map(it -> it.node().address()));

@@ -6,9 +6,9 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.LocalAsk;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.transport.LocalPeers;
 import io.pekkoraft.internal.core.transport.NodeCounters.DropCounters;
@@ -192,7 +192,9 @@ public final class InboundRequests {
     return cause instanceof UnreadableRequestException
         ? new CommandRefused(CommandRefused.Reason.NOT_SERIALIZABLE, cause.getMessage())
         : new OutcomeUnknown(
-            nodeTransport.self() + " failed to handle the request: " + Causes.unwrapped(cause));
+            nodeTransport.self()
+                + " failed to handle the request: "
+                + ExceptionCauses.unwrapped(cause));
   }
 
   /**
@@ -275,7 +277,7 @@ public final class InboundRequests {
    */
   private CompletionStage<Object> withTimeout(CompletionStage<?> reply, ServiceRequest request) {
     var replyWithTimeout = new CompletableFuture<Object>();
-    reply.whenComplete(Ask.completing(replyWithTimeout));
+    reply.whenComplete(LocalAsk.completing(replyWithTimeout));
     if (!replyWithTimeout.isDone()) {
       var timer =
           scheduler.scheduleOnce(

@@ -28,11 +28,11 @@ final class ChannelWriter extends ChannelInboundHandlerAdapter {
     return channel;
   }
 
-  boolean admit(Lane lane, boolean isUrgent) {
+  boolean admit(MessageStream lane, boolean isUrgent) {
     return queue.admit(lane, isUrgent);
   }
 
-  void send(Lane lane, boolean isUrgent, ByteBuf frame) {
+  void send(MessageStream lane, boolean isUrgent, ByteBuf frame) {
     queue.add(lane, isUrgent, frame);
     scheduleFlush();
   }

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.core.transport.tcp;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.pekko.MailboxLookup;
 import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import java.lang.Thread.UncaughtExceptionHandler;
 import java.util.List;
@@ -65,8 +65,8 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     @Override
     public void execute(Runnable task) {
       var loop =
-          loops.size() > 1 && Mailboxes.isMailbox(task)
-              ? loops.loop(Mailboxes.loopKey(task))
+          loops.size() > 1 && MailboxLookup.isMailbox(task)
+              ? loops.loop(MailboxLookup.loopKey(task))
               : loops.current();
       loop.execute(() -> run(task));
     }
@@ -82,7 +82,7 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
       } catch (Throwable fatal) {
         onFatalError.uncaughtException(Thread.currentThread(), fatal);
       }
-      if (Mailboxes.isMailbox(task)) {
+      if (MailboxLookup.isMailbox(task)) {
         warnIfSlow(task, startNanos);
       }
     }
@@ -99,7 +99,7 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
                 + " causes are a slow or blocking command or query handler, or a pause of the JVM."
                 + " If the handlers can't be made faster, set pekko-raft.dispatcher.executor ="
                 + " fork-join-executor",
-            Mailboxes.actorPath(mailbox),
+            MailboxLookup.actorPath(mailbox),
             TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos));
       }
     }

@@ -31,7 +31,7 @@ final class EventLoops {
   private EventLoops(ActorSystem.Settings settings) {
     this.settings = settings;
     this.group =
-        Sockets.best()
+        SocketImplementation.best()
             .newLoops("raft-loop-" + settings.name(), TcpSettings.threads(settings.config()));
     this.loops =
         StreamSupport.stream(group.spliterator(), false)

@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Divides the bytes of a connection into frames. Until the sender has identified itself with a
- * {@link Hello}, only small frames are accepted, so that an unknown sender cannot make this node
- * buffer much data.
+ * {@link HelloFrame}, only small frames are accepted, so that an unknown sender cannot make this
+ * node buffer much data.
  */
 final class FrameDecoder extends LengthFieldBasedFrameDecoder {
   private static final int MAX_HELLO_BYTES = 4096;

@@ -17,8 +17,8 @@ import java.util.zip.CRC32C;
  * <pre>
  * length     4 bytes  the number of bytes after this field
  * checksum   4 bytes  the CRC-32C of the bytes after this field
- * type       1 byte   0 for a {@link Hello}; 104 for a bulk reply; a frame type of
- *                     {@link ReplicationFrames} or {@link Fragments}; or else the position of the
+ * type       1 byte   0 for a {@link HelloFrame}; 104 for a bulk reply; a frame type of
+ *                     {@link ReplicationFrames} or {@link FrameAssembler}; or else the position of the
  *                     message's manifest in
  *                     {@link NodeMessageSerializer#MANIFESTS_BY_FRAME_TYPE}, counted from 1
  * content             as {@link ReplicationFrames} or {@link NodeMessageSerializer} writes it

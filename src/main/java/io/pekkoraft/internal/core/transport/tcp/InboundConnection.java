@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the frames of a TCP connection that another node has opened, and passes its messages to the
- * listener. The first frame must be a {@link Hello}, which identifies the sender.
+ * listener. The first frame must be a {@link HelloFrame}, which identifies the sender.
  */
 final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
@@ -29,7 +29,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   private final String self;
   private final FrameFormat format;
-  private final Fragments fragments;
+  private final FrameAssembler fragments;
   private final Listener listener;
   private final ProcessEndDetector processEndDetector;
 
@@ -41,7 +41,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   InboundConnection(
       String self,
       FrameFormat format,
-      Fragments fragments,
+      FrameAssembler fragments,
       Listener listener,
       ProcessEndDetector processEndDetector) {
     this.self = self;
@@ -80,7 +80,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
       from = readHello(type, frame);
       helloTimer.cancel(false);
       processEndDetector.inboundOpened(from);
-    } else if (type == Fragments.TYPE) {
+    } else if (type == FrameAssembler.TYPE) {
       readFragment(frame, context);
     } else {
       readMessage(type, frame, context);
@@ -120,11 +120,11 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   private String readHello(int type, ByteBuf content) throws IOException {
-    if (type != Hello.TYPE) {
+    if (type != HelloFrame.TYPE) {
       throw new ProtocolException(
           "The first frame is not a hello. The sender is probably not a node of Pekko Raft.");
     }
-    var hello = Hello.read(ByteBufUtil.getBytes(content));
+    var hello = HelloFrame.read(ByteBufUtil.getBytes(content));
     if (!hello.to().equals(self)) {
       throw new ProtocolException(
           "The node tries to reach "

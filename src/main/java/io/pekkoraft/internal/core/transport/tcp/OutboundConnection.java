@@ -54,7 +54,7 @@ final class OutboundConnection {
    *
    * @param isUrgent see {@link SendQueue}
    */
-  boolean isReady(Lane lane, boolean isUrgent) {
+  boolean isReady(MessageStream lane, boolean isUrgent) {
     var current = writer;
     if (current == null) {
       connect();
@@ -68,7 +68,7 @@ final class OutboundConnection {
   }
 
   /** Sends a frame after {@link #isReady} has returned true. */
-  void send(Lane lane, boolean isUrgent, ByteBuf frame) {
+  void send(MessageStream lane, boolean isUrgent, ByteBuf frame) {
     lastSentAt = nanoTime.getAsLong();
     var current = writer;
     if (current == null) {

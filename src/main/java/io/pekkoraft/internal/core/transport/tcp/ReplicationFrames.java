@@ -9,7 +9,7 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
@@ -98,7 +98,7 @@ final class ReplicationFrames {
         type == APPEND_ENTRIES
             ? readAppendEntries(sender, term, in)
             : readAppendAccepted(sender, term, in);
-    return new PeerDelivery(from, group, sender, to, new Envelope(groupId, message));
+    return new PeerDelivery(from, group, sender, to, new PeerEnvelope(groupId, message));
   }
 
   private static PeerMessage readAppendEntries(PeerId sender, Term term, ByteBuf in) {

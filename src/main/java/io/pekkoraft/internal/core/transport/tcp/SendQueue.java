@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The frames that wait for one connection, and the order in which they leave. Urgent frames, such
- * as heartbeats and votes, leave first, unless earlier frames of their {@link Lane} wait. The lanes
- * take turns. A large frame leaves in {@link Fragments}, between which small frames pass.
- * Thread-safe.
+ * as heartbeats and votes, leave first, unless earlier frames of their {@link MessageStream} wait.
+ * The lanes take turns. A large frame leaves in {@link FrameAssembler}, between which small frames
+ * pass. Thread-safe.
  */
 final class SendQueue {
   /** Beyond this total, the queue accepts only urgent frames, and frames for short lanes. */
@@ -21,8 +21,8 @@ final class SendQueue {
   private static final int SHORT_LANE_BYTES = 256 << 10;
   private static final int MAX_URGENT_BYTES = 4 << 20;
 
-  private final Backlog urgent = new Backlog(Lane.CONTROL);
-  private final Map<Lane, Backlog> backlogs = new HashMap<>();
+  private final Backlog urgent = new Backlog(MessageStream.CONTROL);
+  private final Map<MessageStream, Backlog> backlogs = new HashMap<>();
 
   // Each of the backlogs is in one of these queues, by the size of its first frame.
   private final Deque<Backlog> small = new ArrayDeque<>();
@@ -33,20 +33,20 @@ final class SendQueue {
   private boolean isClosed;
 
   private static final class Backlog {
-    private final Lane lane;
+    private final MessageStream lane;
     private final Deque<ByteBuf> frames = new ArrayDeque<>();
     private long bytes;
 
     /** Whether a frame was dropped, so that further data would only waste the link. */
     private boolean hasGap;
 
-    private Backlog(Lane lane) {
+    private Backlog(MessageStream lane) {
       this.lane = lane;
     }
   }
 
   /** Whether a frame may be added. A contiguous lane counts a refused frame as dropped. */
-  synchronized boolean admit(Lane lane, boolean isUrgent) {
+  synchronized boolean admit(MessageStream lane, boolean isUrgent) {
     var backlog = backlogs.get(lane);
     if (isUrgent && backlog == null) {
       return urgent.bytes < MAX_URGENT_BYTES;
@@ -61,7 +61,7 @@ final class SendQueue {
   }
 
   /** Takes over a frame that was admitted. */
-  synchronized void add(Lane lane, boolean isUrgent, ByteBuf frame) {
+  synchronized void add(MessageStream lane, boolean isUrgent, ByteBuf frame) {
     if (isClosed) {
       frame.release();
       return;
@@ -86,7 +86,8 @@ final class SendQueue {
       urgent.bytes -= urgent.frames.getFirst().readableBytes();
       return urgent.frames.removeFirst();
     }
-    if (!small.isEmpty() && (large.isEmpty() || smallBytesSinceFragment < Fragments.MAX_BYTES)) {
+    if (!small.isEmpty()
+        && (large.isEmpty() || smallBytesSinceFragment < FrameAssembler.MAX_BYTES)) {
       return takeSmallFrame();
     }
     return large.isEmpty() ? null : takeFragment();
@@ -105,8 +106,8 @@ final class SendQueue {
   private ByteBuf takeFragment() {
     var backlog = large.getFirst();
     var frame = backlog.frames.getFirst();
-    var size = Math.min(frame.readableBytes(), Fragments.MAX_BYTES);
-    var fragment = FrameFormat.write(Fragments.TYPE, frame.readSlice(size));
+    var size = Math.min(frame.readableBytes(), FrameAssembler.MAX_BYTES);
+    var fragment = FrameFormat.write(FrameAssembler.TYPE, frame.readSlice(size));
     backlog.bytes -= size;
     backlogBytes -= size;
     smallBytesSinceFragment = 0;
@@ -121,7 +122,7 @@ final class SendQueue {
     if (backlog.frames.isEmpty()) {
       backlogs.remove(backlog.lane);
     } else {
-      (backlog.frames.getFirst().readableBytes() > Fragments.MAX_BYTES ? large : small)
+      (backlog.frames.getFirst().readableBytes() > FrameAssembler.MAX_BYTES ? large : small)
           .addLast(backlog);
     }
   }

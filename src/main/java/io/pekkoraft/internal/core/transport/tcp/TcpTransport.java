@@ -15,7 +15,7 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.transport.NodeMessage;
 import io.pekkoraft.internal.core.transport.NodeMessageSerializer;
@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends messages over the library's own TCP connections, which takes less CPU time than Artery. Two
  * nodes have two connections, one for each direction. {@link FrameFormat} describes the bytes; the
- * first frame of a connection is a {@link Hello}.
+ * first frame of a connection is a {@link HelloFrame}.
  */
 public final class TcpTransport implements NodeTransport {
   private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
@@ -65,7 +65,7 @@ public final class TcpTransport implements NodeTransport {
   private final Optional<NodeTls> tls;
   private final FrameFormat format;
   private final Executor blockingExecutor;
-  private final Sockets sockets = Sockets.best();
+  private final SocketImplementation sockets = SocketImplementation.best();
   private final EventLoops loops;
 
   /**
@@ -176,14 +176,19 @@ public final class TcpTransport implements NodeTransport {
     channels.add(pipeline.channel());
     var connection =
         new InboundConnection(
-            self, format, new Fragments(settings.maxFrameBytes()), listener, processEndDetector);
+            self,
+            format,
+            new FrameAssembler(settings.maxFrameBytes()),
+            listener,
+            processEndDetector);
     pipeline.addLast(
         new ReadTimeoutHandler(READ_TIMEOUT_SECONDS),
         new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello),
         connection);
     if (tls.isPresent()) {
       SessionCheckHandler.addToAccepted(pipeline.channel())
-          .exceptionally(failure -> rejectInbound(pipeline.channel(), Causes.unwrapped(failure)));
+          .exceptionally(
+              failure -> rejectInbound(pipeline.channel(), ExceptionCauses.unwrapped(failure)));
     }
   }
 
@@ -204,8 +209,8 @@ public final class TcpTransport implements NodeTransport {
     if (message instanceof NodeMessage.Pong) {
       connection.skipBackoff();
     }
-    var lane = Lane.of(message, bytes);
-    var isUrgent = bytes == 0 || lane == Lane.CONTROL;
+    var lane = MessageStream.of(message, bytes);
+    var isUrgent = bytes == 0 || lane == MessageStream.CONTROL;
     if (connection.isReady(lane, isUrgent)) {
       connection.send(lane, isUrgent, format.write(message));
     } else {
@@ -216,7 +221,7 @@ public final class TcpTransport implements NodeTransport {
   /** Whether a request to the node would be sent at once. For tests. */
   boolean isReady(Address node) {
     var connection = outbound.get(node);
-    return connection != null && connection.isReady(Lane.REQUESTS, false);
+    return connection != null && connection.isReady(MessageStream.REQUESTS, false);
   }
 
   @Override
@@ -245,7 +250,7 @@ public final class TcpTransport implements NodeTransport {
     CompletableFuture.runAsync(() -> resolveAndConnect(node, connection), blockingExecutor)
         .exceptionally(
             failure -> {
-              onConnectFailed(node, connection, Causes.unwrapped(failure));
+              onConnectFailed(node, connection, ExceptionCauses.unwrapped(failure));
               return null;
             });
   }
@@ -314,9 +319,9 @@ public final class TcpTransport implements NodeTransport {
   }
 
   private void sendHello(Address node, Channel channel, OutboundConnection connection) {
-    var hello = new Hello(self, node.toString());
+    var hello = new HelloFrame(self, node.toString());
     channel
-        .writeAndFlush(FrameFormat.write(Hello.TYPE, hello.toBytes()))
+        .writeAndFlush(FrameFormat.write(HelloFrame.TYPE, hello.toBytes()))
         .addListener(
             (ChannelFuture writeFuture) -> {
               if (writeFuture.isSuccess()) {

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.plugin.journal;
 
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.group.EntityTraffic;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -133,7 +133,7 @@ final class JournalWrite {
         }
         serialized.add(new Serialized(position, events));
       } catch (RuntimeException | Error e) {
-        if (!(Causes.unwrapped(e) instanceof CommandRefused refused)) {
+        if (!(ExceptionCauses.unwrapped(e) instanceof CommandRefused refused)) {
           end(e);
           return;
         }
@@ -158,7 +158,7 @@ final class JournalWrite {
 
       var request = new Append(id, stored, events);
       BiConsumer<Object, @Nullable Throwable> next =
-          (done, failure) -> onAppended(from, to, last, Causes.unwrapped(failure));
+          (done, failure) -> onAppended(from, to, last, ExceptionCauses.unwrapped(failure));
       if (request.workload() == Workload.WRITE) {
         store.ask(request).whenComplete(next);
       } else { // Each event has its own reply, and so many would hold up an event loop.

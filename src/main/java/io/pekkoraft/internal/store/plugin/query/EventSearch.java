@@ -48,7 +48,7 @@ public final class EventSearch {
    * @param until exclusive
    */
   public EventSearch(PluginStore store, Feed feed, Instant since, Instant until) {
-    this(Feeds.of(store).entries(), feed, since, until);
+    this(FeedSources.of(store).entries(), feed, since, until);
   }
 
   EventSearch(FeedEntries entries, Feed feed, Instant since, Instant until) {

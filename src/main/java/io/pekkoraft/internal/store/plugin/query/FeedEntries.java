@@ -8,8 +8,8 @@ import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.reader.FeedQuery;
 import io.pekkoraft.internal.store.reader.FeedReader;
+import io.pekkoraft.internal.store.reader.NodeReaders;
 import io.pekkoraft.internal.store.reader.ReadPacing;
-import io.pekkoraft.internal.store.reader.Readers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -31,17 +31,17 @@ import org.apache.pekko.stream.javadsl.Source;
  * The stored entries of a feed as a stream. Each run has a {@link FeedReader}.
  *
  * @param timeout for each request
- * @param isListed see {@link Readers#open(FeedQuery, boolean)}
+ * @param isListed see {@link NodeReaders#open(FeedQuery, boolean)}
  * @param hasHeld whether it has the deleted events that are held back, even outside a projection
  */
 record FeedEntries(
-    Readers readers,
+    NodeReaders readers,
     EventClient client,
     ClusterClock clock,
     Duration timeout,
     boolean isListed,
     boolean hasHeld) {
-  FeedEntries(Readers readers, EventClient client, ClusterClock clock, Duration timeout) {
+  FeedEntries(NodeReaders readers, EventClient client, ClusterClock clock, Duration timeout) {
     this(readers, client, clock, timeout, true, false);
   }
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.plugin.query;
 
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.FeedPage;
@@ -24,7 +24,7 @@ import org.apache.pekko.stream.javadsl.Sink;
 public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
   /** The entry with which a query from an offset or a time begins. */
   public CompletionStage<Optional<Entry>> first(Offset start) {
-    var entries = Feeds.of(PluginStore.get(system)).entries().asForProjection();
+    var entries = FeedSources.of(PluginStore.get(system)).entries().asForProjection();
     return earliest(
         feeds.stream()
             .map(feed -> entries.from(feed, start, false).runWith(Sink.headOption(), system))
@@ -68,7 +68,7 @@ public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
 
   private static CompletionStage<Optional<Entry>> earliest(
       List<CompletionStage<Optional<Entry>>> found) {
-    return Stages.all(found)
+    return CompletionStages.all(found)
         .thenApply(
             all -> all.stream().flatMap(Optional::stream).min(Comparator.comparing(Entry::offset)));
   }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.store.plugin.query;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.FeedPage.Entry;
-import io.pekkoraft.internal.store.schema.Index;
+import io.pekkoraft.internal.store.schema.FeedIndex;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -39,7 +39,7 @@ final class OwnSlices {
   /** The offset after which the slice of the entry continues. */
   long startOf(Entry entry) {
     var id = entry.persistenceId();
-    var ofType = processedTo.get(Index.typeOf(id));
+    var ofType = processedTo.get(FeedIndex.typeOf(id));
     return ofType == null ? Long.MAX_VALUE : ofType[Slices.sliceOf(id)];
   }
 }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.store.plugin.query;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.FeedPage.Entry;
-import io.pekkoraft.internal.store.plugin.query.Feeds.Element;
+import io.pekkoraft.internal.store.plugin.query.FeedSources.Element;
 import io.pekkoraft.internal.store.reader.FeedQuery;
 import java.util.List;
 import java.util.Map;

@@ -7,8 +7,8 @@ import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.plugin.PluginSections;
 import io.pekkoraft.internal.store.plugin.PluginStore;
-import io.pekkoraft.internal.store.plugin.query.Feeds.Element;
-import io.pekkoraft.internal.store.plugin.query.Feeds.Mode;
+import io.pekkoraft.internal.store.plugin.query.FeedSources.Element;
+import io.pekkoraft.internal.store.plugin.query.FeedSources.Mode;
 import io.pekkoraft.internal.store.reader.FeedQuery;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.time.Instant;
@@ -130,12 +130,13 @@ final class ReplicatedReadJournal implements RaftReadJournal {
               + feeds.size()
               + ". To read all types, use allEvents.");
     }
-    return Feeds.of(store).read(feeds, offset, mode, this::adapted).map(this::typedEnvelope);
+    return FeedSources.of(store).read(feeds, offset, mode, this::adapted).map(this::typedEnvelope);
   }
 
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return Feeds.of(store).ids(id -> id.exists() && id.highestSequenceNr() > 0, afterId, limit);
+    return FeedSources.of(store)
+        .ids(id -> id.exists() && id.highestSequenceNr() > 0, afterId, limit);
   }
 
   @Override
@@ -198,11 +199,11 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   }
 
   private Source<Entry, NotUsed> entryAt(String persistenceId, long sequenceNr) {
-    return Feeds.of(store).eventsOf(persistenceId, sequenceNr, sequenceNr, Mode.CURRENT);
+    return FeedSources.of(store).eventsOf(persistenceId, sequenceNr, sequenceNr, Mode.CURRENT);
   }
 
   private Source<String, NotUsed> ids(Mode mode) {
-    return Feeds.of(store)
+    return FeedSources.of(store)
         .read(
             new Feed(Kind.IDS, ""),
             Offset.noOffset(),
@@ -212,15 +213,16 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   }
 
   private Source<EventEnvelope, NotUsed> byId(String persistenceId, long from, long to, Mode mode) {
-    return numbered(Feeds.of(store).eventsOf(persistenceId, from, to, mode)).map(this::envelope);
+    return numbered(FeedSources.of(store).eventsOf(persistenceId, from, to, mode))
+        .map(this::envelope);
   }
 
   private Source<Element<Adapted>, NotUsed> events(Feed feed, Offset offset, Mode mode) {
-    return Feeds.of(store).read(feed, offset, mode, this::adapted);
+    return FeedSources.of(store).read(feed, offset, mode, this::adapted);
   }
 
   private Source<Element<Adapted>, NotUsed> numbered(Source<Entry, NotUsed> entries) {
-    return Feeds.of(store).decoded(entries, this::adapted, entry -> 0);
+    return FeedSources.of(store).decoded(entries, this::adapted, entry -> 0);
   }
 
   private CompletionStage<List<Adapted>> adapted(Entry entry) {

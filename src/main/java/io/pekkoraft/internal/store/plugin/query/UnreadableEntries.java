@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class UnreadableEntries<T>
     extends GraphStage<FlowShape<UnreadableEntries.Decoded<T>, List<T>>> {
-  private static final Logger LOG = LoggerFactory.getLogger(Feeds.class);
+  private static final Logger LOG = LoggerFactory.getLogger(FeedSources.class);
 
   private final SkipList skipList;
   private final FlowShape<Decoded<T>, List<T>> shape =

@@ -3,11 +3,12 @@ package io.pekkoraft.internal.store.plugin.repair;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.PrintableText;
-import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.store.EntityInventory;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.DeleteSnapshots;
@@ -15,7 +16,6 @@ import io.pekkoraft.internal.store.EventRequest.DeleteState;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.EventRequest.ResetNumbers;
-import io.pekkoraft.internal.store.Inventory;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.StateRecord;
@@ -59,7 +59,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    */
   public <R> R await(CompletionStage<R> requests) {
     try {
-      return Stages.await(
+      return CompletionStages.await(
           SystemClock.JDK.orTimeout(
               requests.toCompletableFuture(), timeout.multipliedBy(MAX_TIMEOUTS_PER_WAIT)));
     } catch (SequenceConflict e) {
@@ -78,12 +78,12 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
                 AUDIT.info(
                     "Change of {} has failed: {}",
                     id,
-                    PrintableText.line(Causes.reasonOf(failure)));
+                    PrintableText.line(ExceptionCauses.reasonOf(failure)));
               }
             });
   }
 
-  public CompletionStage<Inventory> inspect(String id) {
+  public CompletionStage<EntityInventory> inspect(String id) {
     return ask(new Inspect(namespace.qualify(id)));
   }
 
@@ -117,7 +117,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
 
   /** Returns false if the entity was written meanwhile. */
   public CompletionStage<Boolean> tryToDelete(
-      Inventory entity, Optional<String> version, boolean keepsState, boolean isRemoval) {
+      EntityInventory entity, Optional<String> version, boolean keepsState, boolean isRemoval) {
     var request =
         new DeleteEntity(
             entity.id(), entity.highest(), version, keepsState, entity.repairedAt(), isRemoval);
@@ -131,7 +131,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
         .thenApply(result -> true)
         .exceptionallyCompose(
             failure ->
-                Causes.unwrapped(failure) instanceof SequenceConflict
+                ExceptionCauses.unwrapped(failure) instanceof SequenceConflict
                     ? completedStage(false)
                     : CompletableFuture.failedStage(failure));
   }
@@ -151,7 +151,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
     return inspect(id).thenCompose(entity -> deleteSnapshots(entity, Long.MAX_VALUE));
   }
 
-  private CompletionStage<Done> deleteSnapshots(Inventory entity, long max) {
+  private CompletionStage<Done> deleteSnapshots(EntityInventory entity, long max) {
     return entity
         .newestSnapshot(max)
         .map(
@@ -184,7 +184,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
                       .takeWhile(i -> i < toKeep || all.get(i).timestamp() > keepAfterMillis)
                       .mapToObj(all::get)
                       .reduce((newer, older) -> older);
-              return Stages.mapIfPresent(
+              return CompletionStages.mapIfPresent(
                   oldestKept,
                   it ->
                       deleteSnapshots(entity, it.sequenceNr() - 1)

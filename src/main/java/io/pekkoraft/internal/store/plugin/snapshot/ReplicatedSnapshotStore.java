@@ -3,7 +3,7 @@ package io.pekkoraft.internal.store.plugin.snapshot;
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.CallOrder;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
 import io.pekkoraft.internal.store.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.store.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.store.EventRequest.Recover;
@@ -82,7 +82,8 @@ class ReplicatedSnapshotStore extends SnapshotStore {
                 loaded -> {
                   prefetch.accept(loaded);
                   store.repairs().update(actor, persistenceId, loaded.repairedAt());
-                  return Stages.mapIfPresent(loaded.snapshot(), found -> selected(localId, found));
+                  return CompletionStages.mapIfPresent(
+                      loaded.snapshot(), found -> selected(localId, found));
                 },
                 store.executor()));
   }
@@ -108,7 +109,7 @@ class ReplicatedSnapshotStore extends SnapshotStore {
     return store
         .encode(state)
         .thenCombine(
-            Stages.mapIfPresent(OptionConverters.toJava(of.metadata()), store::encode),
+            CompletionStages.mapIfPresent(OptionConverters.toJava(of.metadata()), store::encode),
             (payload, metadata) ->
                 new SnapshotRecord(of.sequenceNr(), of.timestamp(), payload, metadata));
   }
@@ -165,7 +166,7 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   }
 
   private CompletionStage<SelectedSnapshot> selected(String localId, SnapshotRecord snapshot) {
-    return Stages.mapIfPresent(snapshot.metadata(), store::decode)
+    return CompletionStages.mapIfPresent(snapshot.metadata(), store::decode)
         .thenApply(
             metadata ->
                 new SnapshotMetadata(

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.store.plugin.state;
 
 import io.pekkoraft.internal.core.common.util.CallOrder;
-import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import io.pekkoraft.internal.core.common.util.SupportedStack;
 import io.pekkoraft.internal.store.EventRequest.DeleteState;
 import io.pekkoraft.internal.store.EventRequest.Describe;
@@ -13,8 +13,8 @@ import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.StateRecord;
 import io.pekkoraft.internal.store.plugin.PluginStore;
-import io.pekkoraft.internal.store.plugin.query.Feeds;
-import io.pekkoraft.internal.store.plugin.query.Feeds.Mode;
+import io.pekkoraft.internal.store.plugin.query.FeedSources;
+import io.pekkoraft.internal.store.plugin.query.FeedSources.Mode;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -68,7 +68,7 @@ public final class ReplicatedDurableStateStore
     return run(persistenceId, () -> store.ask(new LoadState(persistenceId)))
         .thenCompose(
             state ->
-                Stages.mapIfPresent(state.flatMap(StateRecord::payload), store::decode)
+                CompletionStages.mapIfPresent(state.flatMap(StateRecord::payload), store::decode)
                     .thenApply(
                         value ->
                             new GetObjectResult<>(
@@ -151,7 +151,7 @@ public final class ReplicatedDurableStateStore
 
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return Feeds.of(store).ids(id -> id.exists() && id.revision() > 0, afterId, limit);
+    return FeedSources.of(store).ids(id -> id.exists() && id.revision() > 0, afterId, limit);
   }
 
   @Override
@@ -166,7 +166,7 @@ public final class ReplicatedDurableStateStore
 
   private Source<DurableStateChange<Object>, NotUsed> changesOf(
       Feed feed, Offset offset, Mode mode) {
-    return Feeds.of(store)
+    return FeedSources.of(store)
         .read(
             feed,
             offset,
@@ -192,7 +192,7 @@ public final class ReplicatedDurableStateStore
         .ask(new DeleteState(persistenceId, revision, newWriteId()))
         .exceptionallyCompose(
             failure -> {
-              var cause = Causes.unwrapped(failure);
+              var cause = ExceptionCauses.unwrapped(failure);
               // DurableStateBehavior ignores the result of a deletion.
               LOG.error(
                   "The deletion of the durable state of {} has failed: {}",

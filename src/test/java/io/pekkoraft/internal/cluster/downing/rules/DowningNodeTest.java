@@ -22,7 +22,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** One node, which is the only voter, and knows that the process of a member has ended. */
-class DowningNodeTest implements Environment {
+class DowningNodeTest implements DowningEnvironment {
   private static final NodeIncarnation SELF = new NodeIncarnation("n1", 1);
   private static final NodeIncarnation OTHER = new NodeIncarnation("n2", 2);
   private static final NodeIncarnation ENDED = new NodeIncarnation("n3", 3);

@@ -38,7 +38,7 @@ class LeaseRulesTest {
   private static final PlacementTable MOVING = TABLE.withMoves(List.of(MOVE)).withVersion(2);
 
   private final MemberLease lease = new MemberLease(SETTINGS);
-  private final Grantor grantor = new Grantor(SETTINGS, null);
+  private final LeaseGrantor grantor = new LeaseGrantor(SETTINGS, null);
 
   private static NodeIncarnation node(long number) {
     return new NodeIncarnation("n" + number, number);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
-import io.pekkoraft.internal.cluster.placement.plan.Recoveries.RecoveryGeneration;
+import io.pekkoraft.internal.cluster.placement.plan.RecoveryHistory.RecoveryGeneration;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;

@@ -55,6 +55,6 @@ public final class SamplePlacement {
               .withRecoveries(table.recoveries().abandoning(dataDir(lost).id()));
     }
     return table.withRecoveries(
-        table.recoveries().with("g", new Recoveries.RecoveryGeneration(7, 1)));
+        table.recoveries().with("g", new RecoveryHistory.RecoveryGeneration(7, 1)));
   }
 }

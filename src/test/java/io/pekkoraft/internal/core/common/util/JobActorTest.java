@@ -27,14 +27,14 @@ class JobActorTest {
   void failingSteps() throws Exception {
     var steps = testKit.createTestProbe(Integer.class);
     var count = new AtomicInteger();
-    Job job =
+    BackgroundJob job =
         () -> {
           steps.ref().tell(count.incrementAndGet());
           return switch (count.get()) {
             case 1 -> throw new IllegalStateException("on purpose");
             case 2 -> throw new NoClassDefFoundError("on purpose");
             case 3 -> throw new StackOverflowError("on purpose");
-            default -> Job.Next.END;
+            default -> BackgroundJob.Next.END;
           };
         };
     var actor = new JobActor<>(testKit.system(), "job", job);
@@ -52,7 +52,7 @@ class JobActorTest {
   @Test
   @DisplayName("an error in a call fails only that call")
   void failingCall() throws Exception {
-    Job job = () -> Job.Next.IDLE;
+    BackgroundJob job = () -> BackgroundJob.Next.IDLE;
     var actor = new JobActor<>(testKit.system(), "job", job);
 
     var result =

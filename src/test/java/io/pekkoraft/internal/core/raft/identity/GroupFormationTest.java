@@ -27,7 +27,7 @@ import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.GroupJoined;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.PeerCreated;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
@@ -67,13 +67,13 @@ class GroupFormationTest {
    *
    * @param p1Incarnation the incarnation of p1 that the sender knows
    */
-  private static Envelope emptyDiskReport(
+  private static PeerEnvelope emptyDiskReport(
       PeerId from, Configuration founders, Incarnation p1Incarnation) {
     var incarnations = new TreeMap<PeerId, Incarnation>();
     founders
         .peers()
         .forEach(id -> incarnations.put(id, id.equals(P1) ? p1Incarnation : incarnationOf(id)));
-    return new Envelope(
+    return new PeerEnvelope(
         GroupId.NONE,
         new DiscoverGroup(
             from,
@@ -83,8 +83,8 @@ class GroupFormationTest {
             Optional.empty()));
   }
 
-  private static Envelope envelope(GroupId group, PeerMessage message) {
-    return new Envelope(group, message);
+  private static PeerEnvelope envelope(GroupId group, PeerMessage message) {
+    return new PeerEnvelope(group, message);
   }
 
   @Test
@@ -162,7 +162,7 @@ class GroupFormationTest {
         .matches(start -> start > aheadOfTheClock);
   }
 
-  private static Envelope reportAfterDeletion(PeerId from, long highestNumber) {
+  private static PeerEnvelope reportAfterDeletion(PeerId from, long highestNumber) {
     var report = (DiscoverGroup) emptyDiskReport(from, THREE_FOUNDERS, P1_INCARNATION).message();
     return envelope(
         GroupId.NONE,
@@ -181,8 +181,8 @@ class GroupFormationTest {
     private final Configuration founders = Configuration.of(List.of(p0, P1, P2));
     private final Configuration knownFounders =
         founders.withIncarnations(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2)));
-    private final Envelope reportOfP2 =
-        new Envelope(
+    private final PeerEnvelope reportOfP2 =
+        new PeerEnvelope(
             GroupId.NONE,
             new DiscoverGroup(
                 P2,
@@ -391,7 +391,7 @@ class GroupFormationTest {
         THREE_FOUNDERS.withIncarnations(
             Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2), P3, OTHER_INCARNATION));
     peer.receives(
-        new Envelope(
+        new PeerEnvelope(
             GroupId.NONE,
             new DiscoverGroup(
                 P2, incarnationOf(P2), before, Optional.of(P1_INCARNATION), Optional.empty())),

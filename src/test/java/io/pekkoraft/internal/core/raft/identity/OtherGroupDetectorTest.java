@@ -16,7 +16,7 @@ import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus.Role;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
 import java.time.Duration;
@@ -27,10 +27,10 @@ import org.junit.jupiter.api.Test;
 /** A peer that is configured with the founders p1 to p3 receives messages of another group. */
 class OtherGroupDetectorTest {
   private static final GroupId OTHER = GroupId.of(7);
-  private static final Envelope FROM_OTHER_LEADER =
-      new Envelope(OTHER, append(9, P2, LogPosition.ORIGIN));
-  private static final Envelope FROM_OTHER_CANDIDATE =
-      new Envelope(OTHER, new PreVote(P3, Term.of(10), LogPosition.ORIGIN));
+  private static final PeerEnvelope FROM_OTHER_LEADER =
+      new PeerEnvelope(OTHER, append(9, P2, LogPosition.ORIGIN));
+  private static final PeerEnvelope FROM_OTHER_CANDIDATE =
+      new PeerEnvelope(OTHER, new PreVote(P3, Term.of(10), LogPosition.ORIGIN));
 
   /**
    * Shorter than the 20 election timeouts after which the peer leads again, but more than half of
@@ -94,7 +94,7 @@ class OtherGroupDetectorTest {
   @DisplayName("another group does not stop a leader with other voters, whatever its founders were")
   void keepsLeadingGroupWithOtherVoters() {
     var peer = given().in(Configuration.of(List.of(P1, P2))).replicatingLeader();
-    peer.receives(new Envelope(OTHER, append(9, P4, LogPosition.ORIGIN)));
+    peer.receives(new PeerEnvelope(OTHER, append(9, P4, LogPosition.ORIGIN)));
     assertThat(peer.role()).isEqualTo(Role.LEADER);
     assertThat(peer.status().groupProblem()).isEmpty();
   }

@@ -23,7 +23,7 @@ import io.pekkoraft.admin.RaftEvent.ApplyFailed;
 import io.pekkoraft.internal.core.common.settings.SessionLimits;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
 import io.pekkoraft.internal.core.raft.rules.apply.TextCodec.Text;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.session.SessionEntry;
 import io.pekkoraft.protocol.ClientMessage.KeepAlive;
 import io.pekkoraft.protocol.ClientMessage.OpenSession;
@@ -156,7 +156,8 @@ class LeaderSessionsTest {
     var id = SessionId.of(1);
     var open =
         new SessionEntry.Open(id, new SessionLimits(1000, 10, 1000, 10)).toLogEntry(Term.of(1));
-    var peer = given().inTerm(1).withEntries(open.withStamp(new Stamp(5000, 0))).preCandidate();
+    var peer =
+        given().inTerm(1).withEntries(open.withStamp(new EntryTimestamp(5000, 0))).preCandidate();
     peer.advanceTime(Duration.ofHours(1));
 
     peer.winsPreVote();

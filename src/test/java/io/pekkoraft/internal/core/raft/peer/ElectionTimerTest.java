@@ -202,7 +202,7 @@ class ElectionTimerTest {
                 timers -> {
                   steps.accept(
                       new ElectionTimer(
-                          new Alarm(
+                          new ElectionAlarm(
                               TestInbox.<RaftMessage>create().getRef(),
                               timers,
                               new MailboxClock(now::get, Duration.ZERO),

@@ -28,20 +28,20 @@ class PeerNetworkTest {
     public void unregister() {}
 
     @Override
-    public void send(PeerId to, Envelope envelope) {
+    public void send(PeerId to, PeerEnvelope envelope) {
       sent.add("direct " + to + " " + envelope.message().term());
     }
   }
 
   private final class CoalescingNetwork extends RecordingNetwork {
     @Override
-    public void sendCoalesced(PeerId to, Envelope envelope) {
+    public void sendCoalesced(PeerId to, PeerEnvelope envelope) {
       sent.add("coalesced " + to + " " + envelope.message().term());
     }
   }
 
-  private static Envelope envelopeInTerm(long term) {
-    return new Envelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term)));
+  private static PeerEnvelope envelopeInTerm(long term) {
+    return new PeerEnvelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term)));
   }
 
   @Test

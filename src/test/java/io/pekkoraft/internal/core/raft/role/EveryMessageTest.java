@@ -25,9 +25,9 @@ import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
-import io.pekkoraft.internal.core.raft.protocol.Leadership;
+import io.pekkoraft.internal.core.raft.protocol.LeadershipPeriod;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
@@ -73,7 +73,7 @@ class EveryMessageTest {
 
   private static List<RaftMessage> messages() {
     return List.of(
-        new Envelope(GroupId.of(7), new PeerMessage.OtherGroup(P2)),
+        new PeerEnvelope(GroupId.of(7), new PeerMessage.OtherGroup(P2)),
         new PeerMessage.DiscoverGroup(
             P2, incarnationOf(P2), Configuration.NONE, Optional.empty(), Optional.empty()),
         new PeerMessage.GroupDiscovered(P2, incarnationOf(P1), Configuration.NONE),
@@ -155,7 +155,7 @@ class EveryMessageTest {
         new SelfMessage.ExpirePolls(),
         new SelfMessage.LeaderActorFailed("job", TERM, "on purpose", TERM),
         new SelfMessage.LeaderActorRecovered("job"),
-        new SelfMessage.GetLeadership(TestInbox.<Leadership>create().getRef()),
+        new SelfMessage.GetLeadership(TestInbox.<LeadershipPeriod>create().getRef()),
         new ClientMessage.PollNotifications(
             GroupId.of(7),
             LogIndex.ZERO,
@@ -198,7 +198,7 @@ class EveryMessageTest {
     var listed = Stream.concat(messages().stream().map(Object::getClass), STATE_DEPENDENT.stream());
     assertThat(listed.distinct().toList())
         .containsExactlyInAnyOrderElementsOf(
-            Stream.of(Envelope.class, PeerMessage.class, ClientMessage.class, SelfMessage.class)
+            Stream.of(PeerEnvelope.class, PeerMessage.class, ClientMessage.class, SelfMessage.class)
                 .flatMap(EveryMessageTest::messageTypesOf)
                 .toList());
   }
@@ -216,7 +216,8 @@ class EveryMessageTest {
     for (var message : messages()) {
       var peer = PEER_IN_ROLE.get(role).get();
       assertThat(peer.role()).isEqualTo(role);
-      peer.kit().run(message instanceof PeerMessage toPeer ? new Envelope(GROUP, toPeer) : message);
+      peer.kit()
+          .run(message instanceof PeerMessage toPeer ? new PeerEnvelope(GROUP, toPeer) : message);
       assertThat(peer.kit().returnedBehavior())
           .as("%s in %s", message, role)
           .isNotSameAs(Behaviors.unhandled());

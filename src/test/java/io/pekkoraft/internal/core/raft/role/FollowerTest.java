@@ -23,7 +23,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.EntriesAppended;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
@@ -107,7 +107,7 @@ class FollowerTest {
               .withEntriesOfTerms(1, 1, 1, 1, 1)
               .withSettings("max-apply-batch = 2")
               .follower();
-      follower.kit().run(new Envelope(GROUP, append(1, P2, at(term(1), index(5)), 5)));
+      follower.kit().run(new PeerEnvelope(GROUP, append(1, P2, at(term(1), index(5)), 5)));
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(2));
       follower.receives(); // Delivers the messages that the follower has sent to itself.
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(5));

@@ -33,8 +33,8 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PersistenceFailed;
 import io.pekkoraft.internal.core.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.core.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import java.io.IOException;
 import java.time.Duration;
@@ -57,7 +57,7 @@ class LeaderTest {
     void stampsItsNoOp() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).candidate();
       peer.winsElection();
-      var afterElectionTimeout = LogEntry.noOp(Term.of(4)).withStamp(new Stamp(301, 0));
+      var afterElectionTimeout = LogEntry.noOp(Term.of(4)).withStamp(new EntryTimestamp(301, 0));
       assertThat(peer.written())
           .containsExactly(
               new EntriesAppended(LogIndex.of(2), EntryBatch.of(afterElectionTimeout)));

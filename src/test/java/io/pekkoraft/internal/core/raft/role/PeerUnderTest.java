@@ -19,7 +19,7 @@ import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
@@ -105,12 +105,12 @@ public final class PeerUnderTest {
     }
 
     @Override
-    public void send(PeerId to, Envelope envelope) {
+    public void send(PeerId to, PeerEnvelope envelope) {
       sent.add(new Sent(to, envelope.message()));
     }
 
     @Override
-    public void sendCoalesced(PeerId to, Envelope envelope) {
+    public void sendCoalesced(PeerId to, PeerEnvelope envelope) {
       send(to, envelope);
       coalesced.add(new Sent(to, envelope.message()));
     }
@@ -149,7 +149,7 @@ public final class PeerUnderTest {
 
   public void receives(RaftMessage... messages) {
     for (var message : messages) {
-      kit.run(message instanceof PeerMessage toPeer ? new Envelope(GROUP, toPeer) : message);
+      kit.run(message instanceof PeerMessage toPeer ? new PeerEnvelope(GROUP, toPeer) : message);
     }
     settle();
   }

@@ -96,7 +96,7 @@ class EmbeddedJournalTest {
     send(list, "one");
     long end = LogScan.requireIntact(directory).segments().newest().end();
     probe.awaitAssert(
-        () -> assertThat(Manifest.read(directory).orElseThrow().newest().end()).isEqualTo(end));
+        () -> assertThat(WalManifest.read(directory).orElseThrow().newest().end()).isEqualTo(end));
   }
 
   @Test

@@ -113,8 +113,8 @@ class JournalCostTest {
   @DisplayName("the replay of a range reads only that range")
   void range() throws IOException {
     writeSegments(20);
-    assertThat(count(new Replay(log.index(), "hot", 100, 102, Long.MAX_VALUE))).isEqualTo(3);
-    assertThat(count(new Replay(log.index(), "hot", 200, Long.MAX_VALUE, 3))).isEqualTo(3);
+    assertThat(count(new EventReplay(log.index(), "hot", 100, 102, Long.MAX_VALUE))).isEqualTo(3);
+    assertThat(count(new EventReplay(log.index(), "hot", 200, Long.MAX_VALUE, 3))).isEqualTo(3);
     assertThat(disk.bytesRead()).isLessThan(7L * LARGE);
   }
 
@@ -137,7 +137,7 @@ class JournalCostTest {
   }
 
   private void assertWithinBound(int liveSegments) throws IOException {
-    assertThat(disk.usedBytes() - disk.file(Manifest.FILE).size())
+    assertThat(disk.usedBytes() - disk.file(WalManifest.FILE).size())
         .isLessThanOrEqualTo((2L * liveSegments + 11) * SMALL_SEGMENT_BYTES);
   }
 
@@ -166,11 +166,11 @@ class JournalCostTest {
     log.append(List.of(RecordFormat.deletion(id, log.index().highestSequenceNr(id))));
   }
 
-  private Replay replay(String id) {
-    return new Replay(log.index(), id, 1, Long.MAX_VALUE, Long.MAX_VALUE);
+  private EventReplay replay(String id) {
+    return new EventReplay(log.index(), id, 1, Long.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  private static int count(Replay replay) throws IOException {
+  private static int count(EventReplay replay) throws IOException {
     try (replay) {
       int count = 0;
       for (; replay.hasNext(); count++) {

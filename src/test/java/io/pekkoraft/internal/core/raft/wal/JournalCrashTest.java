@@ -36,16 +36,16 @@ public class JournalCrashTest {
 
   /** With an even seed, the log also loses its end. */
   public static void chaos(long seed) throws IOException {
-    var story = new Story(seed, Defect.NONE);
-    story.losesEnds = seed % 2 == 0;
-    story.run();
+    var scenario = new Scenario(seed, Defect.NONE);
+    scenario.losesEnds = seed % 2 == 0;
+    scenario.run();
   }
 
   @Test
   @DisplayName("crashes and I/O errors lose no acknowledged write, and are not reported as a loss")
   void crashes() throws IOException {
     for (int seed = 1; seed <= SEEDS; seed++) {
-      new Story(seed, Defect.NONE).run();
+      new Scenario(seed, Defect.NONE).run();
     }
   }
 
@@ -54,10 +54,10 @@ public class JournalCrashTest {
   void lostEnds() throws IOException {
     int losses = 0;
     for (int seed = 1; seed <= SEEDS; seed++) {
-      var story = new Story(seed, Defect.NONE);
-      story.losesEnds = true;
-      story.run();
-      losses += story.reportedLosses;
+      var scenario = new Scenario(seed, Defect.NONE);
+      scenario.losesEnds = true;
+      scenario.run();
+      losses += scenario.reportedLosses;
     }
     assertThat(losses).isGreaterThan(SEEDS);
   }
@@ -67,13 +67,13 @@ public class JournalCrashTest {
   void shearedSectors() throws IOException {
     int losses = 0;
     for (int seed = 1; seed <= SEEDS; seed++) {
-      var story = new Story(seed, Defect.SHEARS_SECTORS);
+      var scenario = new Scenario(seed, Defect.SHEARS_SECTORS);
       try {
-        story.run();
+        scenario.run();
       } catch (WalException.Damaged refused) {
         losses++;
       }
-      losses += story.reportedLosses;
+      losses += scenario.reportedLosses;
     }
     assertThat(losses).isPositive();
   }
@@ -85,7 +85,7 @@ public class JournalCrashTest {
     for (int round = 0; round < 500; round++) {
       var disk = new ModelDisk(random, Defect.NONE);
       var log = SegmentedLog.open(LogScan.requireIntact(disk.directory()), SMALL_SEGMENT_BYTES);
-      var header = new Segment.Header(log.manifest().journalId(), 2, log.end());
+      var header = new WalSegment.Header(log.manifest().journalId(), 2, log.end());
       var unlisted = new SegmentFiles(disk.directory(), SMALL_SEGMENT_BYTES).create(header);
       // A recycled file has the full size.
       disk.file(unlisted.file().toString()).write(ByteBuffer.allocate(1), SMALL_SEGMENT_BYTES - 1);
@@ -105,7 +105,7 @@ public class JournalCrashTest {
   @EnumSource(names = {"IGNORES_DATA_SYNCS", "IGNORES_DIRECTORY_SYNCS"})
   @DisplayName("the model finds a missing sync")
   void missingSyncs(Defect defect) {
-    assertThatThrownBy(() -> new Story(1, defect).run())
+    assertThatThrownBy(() -> new Scenario(1, defect).run())
         .isInstanceOfAny(AssertionError.class, WalException.Damaged.class);
   }
 
@@ -127,7 +127,7 @@ public class JournalCrashTest {
     }
   }
 
-  private static final class Story {
+  private static final class Scenario {
     private static final History EMPTY = new History(0, List.of());
 
     private final long seed;
@@ -149,7 +149,7 @@ public class JournalCrashTest {
     private long lastLoss;
     private int reportedLosses;
 
-    Story(long seed, Defect defect) {
+    Scenario(long seed, Defect defect) {
       this.seed = seed;
       this.defect = defect;
       this.random = new Random(seed);
@@ -210,7 +210,7 @@ public class JournalCrashTest {
 
     private static History read(SegmentedLog log, String id) throws IOException {
       var events = new ArrayList<String>();
-      try (var replay = new Replay(log.index(), id, 1, Long.MAX_VALUE, Long.MAX_VALUE)) {
+      try (var replay = new EventReplay(log.index(), id, 1, Long.MAX_VALUE, Long.MAX_VALUE)) {
         while (replay.hasNext()) {
           events.add(text(replay.next().orElseThrow().event()));
         }
@@ -280,18 +280,18 @@ public class JournalCrashTest {
     private void loseEnd() throws IOException {
       disk.syncDirectory(); // Settles which segment is the newest.
       long number =
-          Manifest.read(disk.directory()).map(found -> found.newest().number()).orElse(0L);
+          WalManifest.read(disk.directory()).map(found -> found.newest().number()).orElse(0L);
       var name = SegmentFiles.file(disk.directory(), number).toString();
       if (!disk.names().contains(name)) {
         return;
       }
-      var isOnly = Manifest.read(disk.directory()).orElseThrow().segments().size() == 1;
+      var isOnly = WalManifest.read(disk.directory()).orElseThrow().segments().size() == 1;
       if (random.nextInt(4) == 0 && !isOnly) {
         disk.delete(name);
         disk.syncDirectory();
       } else {
         var size = random.nextInt(disk.file(name).size() + 1);
-        disk.file(name).truncate(Math.max(size, isOnly ? Segment.HEADER_BYTES : 0));
+        disk.file(name).truncate(Math.max(size, isOnly ? WalSegment.HEADER_BYTES : 0));
       }
     }
   }

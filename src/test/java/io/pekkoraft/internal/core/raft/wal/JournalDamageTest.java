@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class JournalDamageTest {
   private static final int PAGE_BYTES = 4096;
-  private static final int FIRST_RECORD_OFFSET = Segment.HEADER_BYTES + BatchFormat.HEADER_BYTES;
+  private static final int FIRST_RECORD_OFFSET = WalSegment.HEADER_BYTES + BatchFormat.HEADER_BYTES;
   private static final int OFFSET_IN_FIRST_EVENT = 100;
   private static final int OFFSET_IN_LARGE_EVENT = 10_000;
 
@@ -66,7 +66,7 @@ class JournalDamageTest {
     // The last write is left intact: damage to it is a lost end.
     for (Path file : files) {
       // Byte offsets in the segment's header, in the first batch's header and in the first records.
-      for (int at : new int[] {0, 20, Segment.HEADER_BYTES, 100, 8 * 1024, 12 * 1024}) {
+      for (int at : new int[] {0, 20, WalSegment.HEADER_BYTES, 100, 8 * 1024, 12 * 1024}) {
         Path copy = copyWith(file, bytes -> flipped(bytes, at));
         byte[] damaged = Files.readAllBytes(copy.resolve(file.getFileName()));
         assertRefused(copy, file);
@@ -83,7 +83,7 @@ class JournalDamageTest {
     }
     List<Path> files = new ArrayList<>(SegmentFiles.list(directory));
     assertThat(files).hasSizeGreaterThan(3);
-    files.set(files.size() - 1, directory.resolve(Manifest.FILE));
+    files.set(files.size() - 1, directory.resolve(WalManifest.FILE));
     for (Path file : files) {
       Path copy = copyWith(file, bytes -> bytes);
       Files.delete(copy.resolve(file.getFileName()));
@@ -99,7 +99,7 @@ class JournalDamageTest {
     }
     Path file = SegmentFiles.list(directory).get(0);
     byte[] before = Files.readAllBytes(file);
-    var manifestBefore = Manifest.read(directory).orElseThrow();
+    var manifestBefore = WalManifest.read(directory).orElseThrow();
     try (Wal wal = open(directory)) {
       await(wal.append(List.of(event("a", 6), event("a", 7, "x".repeat(20_000)))));
     }
@@ -148,7 +148,7 @@ class JournalDamageTest {
   @Test
   @DisplayName("a journal with a damaged or outdated manifest is refused")
   void wrongManifest() throws IOException {
-    Path file = directory.resolve(Manifest.FILE);
+    Path file = directory.resolve(WalManifest.FILE);
     byte[] outdated;
     try (Wal wal = open(directory)) {
       outdated = read(file);
@@ -313,7 +313,7 @@ class JournalDamageTest {
     for (Path file : SegmentFiles.list(directory)) {
       Files.copy(file, copy.resolve(file.getFileName()));
     }
-    Files.copy(directory.resolve(Manifest.FILE), copy.resolve(Manifest.FILE));
+    Files.copy(directory.resolve(WalManifest.FILE), copy.resolve(WalManifest.FILE));
     Files.copy(directory.resolve(FormatMarker.FILE), copy.resolve(FormatMarker.FILE));
     Path file = copy.resolve(changed.getFileName());
     Files.write(file, change.apply(Files.readAllBytes(file)));

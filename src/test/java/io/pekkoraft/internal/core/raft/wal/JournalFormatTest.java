@@ -56,7 +56,7 @@ class JournalFormatTest {
   @Test
   @DisplayName("the binary format of segment and batch headers is unchanged")
   void headerFormat() {
-    assertThat(hex(new Segment.Header(1, 2, 3).encode()))
+    assertThat(hex(new WalSegment.Header(1, 2, 3).encode()))
         .isEqualTo(
             "504b524146540002" // format
                 + "0000000000000001" // journal id
@@ -66,7 +66,9 @@ class JournalFormatTest {
                 + "00000000");
     List<LogRecord> records = List.of(RecordFormat.rejected("a", 2));
     assertThat(
-            hex(BatchFormat.header(new Segment.Header(1, 1, 0), 2, records.get(0).size(), records)))
+            hex(
+                BatchFormat.header(
+                    new WalSegment.Header(1, 1, 0), 2, records.get(0).size(), records)))
         .isEqualTo(
             "0000000000000002" // position in the log
                 + "00000014" // size of the records
@@ -105,11 +107,11 @@ class JournalFormatTest {
   @Test
   @DisplayName("each flipped bit in a segment's header is detected")
   void damagedHeader() {
-    var header = new Segment.Header(1, 2, 3);
+    var header = new WalSegment.Header(1, 2, 3);
     byte[] good = bytes(header.encode());
-    assertThat(Segment.Header.decode(ByteBuffer.wrap(good))).contains(header);
-    for (int bit = 0; bit < Segment.HEADER_BYTES * 8; bit++) {
-      assertThat(Segment.Header.decode(ByteBuffer.wrap(flipped(good, bit)))).isEmpty();
+    assertThat(WalSegment.Header.decode(ByteBuffer.wrap(good))).contains(header);
+    for (int bit = 0; bit < WalSegment.HEADER_BYTES * 8; bit++) {
+      assertThat(WalSegment.Header.decode(ByteBuffer.wrap(flipped(good, bit)))).isEmpty();
     }
   }
 

@@ -188,7 +188,7 @@ class ReopeningWalTest {
   @DisplayName("a WAL that can't write its manifest, as on a full disk, continues when it can")
   void unwritableManifest() throws IOException {
     await(append(1));
-    var obstacle = Files.createDirectory(directory.resolve(Manifest.FILE + ".new"));
+    var obstacle = Files.createDirectory(directory.resolve(WalManifest.FILE + ".new"));
     reopening.ifOpen().orElseThrow().maintain();
     assertThatThrownBy(() -> await(append(2))).hasMessageContaining("free space");
 

@@ -30,8 +30,8 @@ class SegmentWriterTest {
     Arrays.fill(oldContent, OLD_DATA);
     Files.write(file(), oldContent);
     return new SegmentWriter(
-        new Segment(file(), new Segment.Header(1, 1, 0)),
-        Segment.HEADER_BYTES,
+        new WalSegment(file(), new WalSegment.Header(1, 1, 0)),
+        WalSegment.HEADER_BYTES,
         fileBytes,
         ByteBuffer.allocateDirect(BUFFER_BYTES));
   }

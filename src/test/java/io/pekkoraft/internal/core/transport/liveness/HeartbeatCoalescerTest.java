@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.core.transport.NodeMessage;
 import io.pekkoraft.internal.core.transport.NodeMessage.CoalescedMessages;
@@ -38,7 +38,7 @@ class HeartbeatCoalescerTest {
 
   private static PeerDelivery delivery(String group, long term) {
     return new PeerDelivery(
-        SELF, group, P1, P2, new Envelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term))));
+        SELF, group, P1, P2, new PeerEnvelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term))));
   }
 
   private void fireTimers() {

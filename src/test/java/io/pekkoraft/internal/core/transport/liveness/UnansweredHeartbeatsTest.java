@@ -8,7 +8,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
@@ -35,7 +35,7 @@ class UnansweredHeartbeatsTest {
 
   private static PeerDelivery delivery(String group, PeerId from, PeerId to, PeerMessage message) {
     return new PeerDelivery(
-        "pekko://kv@10.0.0.1:7400", group, from, to, new Envelope(GroupId.of(1), message));
+        "pekko://kv@10.0.0.1:7400", group, from, to, new PeerEnvelope(GroupId.of(1), message));
   }
 
   private static PeerDelivery heartbeat(String group, long round) {

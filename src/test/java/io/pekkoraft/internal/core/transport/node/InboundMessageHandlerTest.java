@@ -9,7 +9,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.core.transport.LocalPeers;
 import io.pekkoraft.internal.core.transport.NodeCounters;
@@ -80,7 +80,7 @@ class InboundMessageHandlerTest {
   private LocalPeers localPeers(BlockingQueue<Term> terms) {
     return new LocalPeers() {
       @Override
-      public boolean tell(String group, PeerId to, Envelope envelope) {
+      public boolean tell(String group, PeerId to, PeerEnvelope envelope) {
         return to.equals(P1) && terms.add(envelope.message().term());
       }
 
@@ -105,8 +105,8 @@ class InboundMessageHandlerTest {
   }
 
   /** A peer message. The tests use its term to tell which message was delivered. */
-  private static Envelope envelopeFrom(PeerId from, long term) {
-    return new Envelope(GroupId.of(1), new TimeoutNow(from, Term.of(term)));
+  private static PeerEnvelope envelopeFrom(PeerId from, long term) {
+    return new PeerEnvelope(GroupId.of(1), new TimeoutNow(from, Term.of(term)));
   }
 
   private Term nextDeliveredTerm() throws InterruptedException {

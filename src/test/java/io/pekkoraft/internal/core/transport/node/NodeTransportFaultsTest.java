@@ -10,7 +10,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.core.transport.LocalPeers;
 import io.pekkoraft.internal.core.transport.NodeCounters;
@@ -82,7 +82,7 @@ class NodeTransportFaultsTest {
     receiver.serve(
         new LocalPeers() {
           @Override
-          public boolean tell(String group, PeerId to, Envelope envelope) {
+          public boolean tell(String group, PeerId to, PeerEnvelope envelope) {
             var message = envelope.message();
             if (message.term().equals(THROWS_EXCEPTION)) {
               throw new IllegalStateException("test failure");
@@ -112,7 +112,7 @@ class NodeTransportFaultsTest {
 
   private PeerDelivery delivery(Term term) {
     return new PeerDelivery(
-        senderAddress, "kv", P2, P1, new Envelope(GroupId.of(1), new TimeoutNow(P2, term)));
+        senderAddress, "kv", P2, P1, new PeerEnvelope(GroupId.of(1), new TimeoutNow(P2, term)));
   }
 
   private void sendAndAssertDelivered(long term) throws InterruptedException {

@@ -14,7 +14,7 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.core.transport.LocalPeers;
 import io.pekkoraft.internal.core.transport.NodeMessage.RequestId;
@@ -293,15 +293,15 @@ class RaftNodeTest {
         .isTrue();
   }
 
-  private static Envelope envelopeInTerm(long term) {
-    return new Envelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term)));
+  private static PeerEnvelope envelopeInTerm(long term) {
+    return new PeerEnvelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term)));
   }
 
   private static LocalPeers peersThatQueueReplies(
       LinkedBlockingQueue<CompletableFuture<Object>> pendingReplies) {
     return new LocalPeers() {
       @Override
-      public boolean tell(String group, PeerId to, Envelope envelope) {
+      public boolean tell(String group, PeerId to, PeerEnvelope envelope) {
         return false;
       }
 
@@ -321,7 +321,7 @@ class RaftNodeTest {
   private static LocalPeers peersThatRecordTerms(LinkedBlockingQueue<Term> terms) {
     return new LocalPeers() {
       @Override
-      public boolean tell(String group, PeerId to, Envelope envelope) {
+      public boolean tell(String group, PeerId to, PeerEnvelope envelope) {
         return terms.add(envelope.message().term());
       }
 

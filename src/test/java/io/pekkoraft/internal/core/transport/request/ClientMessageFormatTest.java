@@ -30,7 +30,7 @@ import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
-import io.pekkoraft.internal.core.raft.rules.apply.Published;
+import io.pekkoraft.internal.core.raft.rules.apply.SerializedNotification;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.Request;
@@ -175,7 +175,7 @@ class ClientMessageFormatTest {
             new IndexedResult<>("result", LogIndex.of(3)),
             new NotificationPage(
                 List.of(
-                    new Published(
+                    new SerializedNotification(
                         LogIndex.of(3), List.of(Bytes.wrap(new byte[] {1}), Bytes.EMPTY))),
                 Optional.of(P2)),
             SessionId.of(9),

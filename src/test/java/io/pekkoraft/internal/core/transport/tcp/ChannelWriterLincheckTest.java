@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class ChannelWriterLincheckTest {
   static {
     // Lincheck would take the generation of the proxy classes for an endless loop.
-    new Link().send(Lane.REQUESTS);
+    new Link().send(MessageStream.REQUESTS);
   }
 
   /** A channel that records its frames. The scenario runs the tasks of its event loop. */
@@ -64,7 +64,7 @@ class ChannelWriterLincheckTest {
       writer = new ChannelWriter(proxy(Channel.class, channel));
     }
 
-    ByteBuf send(Lane lane) {
+    ByteBuf send(MessageStream lane) {
       var frame = Unpooled.wrappedBuffer(new byte[1]);
       writer.send(lane, false, frame);
       return frame;
@@ -93,9 +93,9 @@ class ChannelWriterLincheckTest {
         60,
         threads -> {
           var link = new Link();
-          var first = link.send(Lane.REQUESTS);
+          var first = link.send(MessageStream.REQUESTS);
           var second = new AtomicReference<ByteBuf>();
-          threads.run(() -> second.set(link.send(Lane.REQUESTS)), link::runEventLoop);
+          threads.run(() -> second.set(link.send(MessageStream.REQUESTS)), link::runEventLoop);
           link.runEventLoop();
           assertEquals(2, link.flushed);
           assertSame(first, link.written.get(0));
@@ -111,7 +111,8 @@ class ChannelWriterLincheckTest {
         threads -> {
           var link = new Link();
           var frame = new AtomicReference<ByteBuf>();
-          threads.run(link.writer::discardUnsent, () -> frame.set(link.send(Lane.REQUESTS)));
+          threads.run(
+              link.writer::discardUnsent, () -> frame.set(link.send(MessageStream.REQUESTS)));
           assertEquals(0, frame.get().refCnt());
         });
   }

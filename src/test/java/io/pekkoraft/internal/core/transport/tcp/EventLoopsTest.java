@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FourEventLoops;
-import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.pekko.MailboxLookup;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import java.util.HashSet;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -27,8 +27,8 @@ class EventLoopsTest {
       var system = nodes.system("p1");
       var used = new HashSet<Thread>();
       for (var number = 0; number < 8; number++) {
-        var thread = threadOf(system, Mailboxes.nameInGroup("peer", "group-" + number));
-        assertThat(threadOf(system, Mailboxes.nameInGroup("writer", "group-" + number)))
+        var thread = threadOf(system, MailboxLookup.nameInGroup("peer", "group-" + number));
+        assertThat(threadOf(system, MailboxLookup.nameInGroup("writer", "group-" + number)))
             .isSameAs(thread);
         used.add(thread);
       }

@@ -13,7 +13,7 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
@@ -31,11 +31,12 @@ class FrameVersionsTest {
   @Test
   @DisplayName("a hello is accepted only if the two nodes share a format version")
   void hello() throws Exception {
-    var hello = new Hello("a", "b", new FormatVersions(2, 99));
-    assertThat(Hello.read(GoldenFile.matching("frame/hello/5", hello.toBytes()))).isEqualTo(hello);
+    var hello = new HelloFrame("a", "b", new FormatVersions(2, 99));
+    assertThat(HelloFrame.read(GoldenFile.matching("frame/hello/5", hello.toBytes())))
+        .isEqualTo(hello);
 
     for (var other : List.of(new FormatVersions(1, 1), new FormatVersions(98, 99))) {
-      assertThatThrownBy(() -> Hello.read(new Hello("a", "b", other).toBytes()))
+      assertThatThrownBy(() -> HelloFrame.read(new HelloFrame("a", "b", other).toBytes()))
           .hasMessageContaining("The other node supports format version " + other);
     }
   }
@@ -49,7 +50,8 @@ class FrameVersionsTest {
             new AppendEntries(P1, Term.of(3), previous, EntryBatch.EMPTY, LogIndex.of(4), 5, 6),
             new AppendAccepted(P1, Term.of(3), LogIndex.of(300), 5, Incarnation.of(7), 1))) {
       var delivery =
-          new PeerDelivery("a", "kv", P1, PeerId.of("p2"), new Envelope(GroupId.of(9), message));
+          new PeerDelivery(
+              "a", "kv", P1, PeerId.of("p2"), new PeerEnvelope(GroupId.of(9), message));
       var type = ReplicationFrames.type(delivery);
       var frame = Unpooled.buffer();
       ReplicationFrames.write(delivery, frame);
@@ -64,7 +66,7 @@ class FrameVersionsTest {
   @DisplayName("nodes of the versions 0.1.0, 0.2.0 and 0.3.0 are refused")
   void formerProtocols(int protocol) {
     var hello = GoldenFile.of("frame/hello/" + protocol, new byte[0]);
-    assertThatThrownBy(() -> Hello.read(hello))
+    assertThatThrownBy(() -> HelloFrame.read(hello))
         .hasMessageContainingAll("pekko-raft/" + protocol, "stop all of them");
   }
 }

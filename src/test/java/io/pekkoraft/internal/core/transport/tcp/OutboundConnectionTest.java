@@ -44,7 +44,7 @@ class OutboundConnectionTest {
     // The first connection is in use, but is closed soon after it was established.
     var first = new EmbeddedChannel();
     connection.connected(first);
-    connection.send(Lane.CONTROL, true, Unpooled.EMPTY_BUFFER);
+    connection.send(MessageStream.CONTROL, true, Unpooled.EMPTY_BUFFER);
     first.close();
     assertThat(connectAttempts).isEmpty();
 
@@ -59,7 +59,7 @@ class OutboundConnectionTest {
     var third = new EmbeddedChannel();
     connection.connected(third);
     clock.addAndGet(Duration.ofSeconds(2).toNanos());
-    connection.send(Lane.CONTROL, true, Unpooled.EMPTY_BUFFER);
+    connection.send(MessageStream.CONTROL, true, Unpooled.EMPTY_BUFFER);
     third.close();
     assertThat(connectAttempts).containsExactly(connection);
   }

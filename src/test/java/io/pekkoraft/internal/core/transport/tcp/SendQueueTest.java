@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 
 class SendQueueTest {
   private static final int MIB = 1 << 20;
-  private static final Lane A = new Lane(Lane.Kind.LOG, "a");
-  private static final Lane B = new Lane(Lane.Kind.LOG, "b");
+  private static final MessageStream A = new MessageStream(MessageStream.Kind.LOG, "a");
+  private static final MessageStream B = new MessageStream(MessageStream.Kind.LOG, "b");
 
   private final SendQueue queue = new SendQueue();
-  private final Fragments fragments = new Fragments(2 * MIB);
+  private final FrameAssembler fragments = new FrameAssembler(2 * MIB);
 
   /** The types of the frames that have arrived completely. */
   private final List<Integer> arrived = new ArrayList<>();
@@ -31,7 +31,7 @@ class SendQueueTest {
     fragments.close();
   }
 
-  private void add(Lane lane, int type, int bytes) {
+  private void add(MessageStream lane, int type, int bytes) {
     var content = new byte[bytes];
     new Random(type).nextBytes(content);
     queue.add(lane, bytes == 0, FrameFormat.write(type, content));
@@ -43,7 +43,7 @@ class SendQueueTest {
     var id = new NodeMessage.RequestId(1, 1);
     var bulk = new NodeMessage.Reply("n1", id, new byte[] {NodeMessage.Reply.BULK});
     var other = new NodeMessage.Reply("n1", id, new byte[] {1});
-    assertThat(Lane.of(bulk, 1)).isNotEqualTo(Lane.of(other, 1));
+    assertThat(MessageStream.of(bulk, 1)).isNotEqualTo(MessageStream.of(other, 1));
   }
 
   private void transmit(int maxFrames) throws ProtocolException {
@@ -58,7 +58,7 @@ class SendQueueTest {
   private void receive(ByteBuf frame) throws ProtocolException {
     FrameFormat.requireIntact(frame);
     int type = frame.readUnsignedByte();
-    if (type == Fragments.TYPE) {
+    if (type == FrameAssembler.TYPE) {
       var whole = fragments.add(frame);
       if (whole != null) {
         receive(whole);
@@ -74,8 +74,8 @@ class SendQueueTest {
   void smallFramesPass() throws Exception {
     add(A, 1, MIB);
     transmit(1);
-    add(Lane.REQUESTS, 2, 100);
-    add(Lane.CONTROL, 3, 0);
+    add(MessageStream.REQUESTS, 2, 100);
+    add(MessageStream.CONTROL, 3, 0);
     add(B, 4, 0);
 
     transmit(3);
@@ -99,9 +99,9 @@ class SendQueueTest {
   @Test
   @DisplayName("small frames do not starve a large one")
   void largeFrameProceeds() throws Exception {
-    add(A, 1, 2 * Fragments.MAX_BYTES);
+    add(A, 1, 2 * FrameAssembler.MAX_BYTES);
     for (var i = 0; i < 100; i++) {
-      add(Lane.REQUESTS, 2, Fragments.MAX_BYTES / 2);
+      add(MessageStream.REQUESTS, 2, FrameAssembler.MAX_BYTES / 2);
     }
 
     transmit(9);
@@ -115,7 +115,7 @@ class SendQueueTest {
     while (queue.admit(A, false)) {
       add(A, 1, MIB);
     }
-    assertThat(queue.admit(Lane.REQUESTS, false)).isTrue();
+    assertThat(queue.admit(MessageStream.REQUESTS, false)).isTrue();
     assertThat(queue.admit(A, true)).isTrue();
 
     transmit(100);

@@ -15,7 +15,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerEnvelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
@@ -59,7 +59,7 @@ class TcpTransportTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
 
-  /** The frame type of a message; any type other than {@link Hello#TYPE} would do. */
+  /** The frame type of a message; any type other than {@link HelloFrame#TYPE} would do. */
   private static final int MESSAGE_FRAME_TYPE = 1;
 
   private static final int UNKNOWN_FRAME_TYPE = 100;
@@ -156,7 +156,7 @@ class TcpTransportTest {
 
   private static PeerDelivery delivery(Node from, PeerMessage message) {
     return new PeerDelivery(
-        from.address.toString(), "group", P1, P2, new Envelope(GroupId.of(7), message));
+        from.address.toString(), "group", P1, P2, new PeerEnvelope(GroupId.of(7), message));
   }
 
   @Test
@@ -257,26 +257,26 @@ class TcpTransportTest {
       "an invalid frame closes its connection, and the node remains reachable for other nodes")
   void invalidFrameClosesConnection() throws Exception {
     n1.connect(n2);
-    var hello = new Hello("pekko://nodes@127.0.0.1:1", n2.address.toString()).toBytes();
+    var hello = new HelloFrame("pekko://nodes@127.0.0.1:1", n2.address.toString()).toBytes();
     try (var socket = n2.openRawConnection()) {
       n2.write(socket, MESSAGE_FRAME_TYPE, hello);
       n2.assertClosedAsMalformed(socket, "not a hello");
     }
     try (var socket = n2.openRawConnection()) {
-      n2.write(socket, Hello.TYPE, new Hello("x", n1.address.toString()).toBytes());
+      n2.write(socket, HelloFrame.TYPE, new HelloFrame("x", n1.address.toString()).toBytes());
       n2.assertClosedAsMalformed(socket, "tries to reach " + n1.address);
     }
     try (var socket = n2.openRawConnection()) {
-      n2.write(socket, Hello.TYPE, new Hello("x", "a\nb").toBytes());
+      n2.write(socket, HelloFrame.TYPE, new HelloFrame("x", "a\nb").toBytes());
       n2.assertClosedAsMalformed(socket, "tries to reach a\\nb");
     }
     try (var socket = n2.openRawConnection()) {
-      n2.write(socket, Hello.TYPE, new Hello("a\nb", n2.address.toString()).toBytes());
+      n2.write(socket, HelloFrame.TYPE, new HelloFrame("a\nb", n2.address.toString()).toBytes());
       n2.assertClosedAsMalformed(socket, "control characters");
     }
     var frame = FrameFormat.write(MESSAGE_FRAME_TYPE, new byte[20]);
     try (var socket = n2.openRawConnection()) {
-      n2.write(socket, Hello.TYPE, hello);
+      n2.write(socket, HelloFrame.TYPE, hello);
       var damaged = ByteBufUtil.getBytes(frame);
       damaged[15] ^= 1; // Flips a bit of the content.
       socket.getOutputStream().write(damaged);
@@ -284,7 +284,7 @@ class TcpTransportTest {
     }
     frame.release();
     try (var socket = n2.openRawConnection()) {
-      n2.write(socket, Hello.TYPE, hello);
+      n2.write(socket, HelloFrame.TYPE, hello);
       var forged = new FrameFormat(serializer()).write(n1.ping(77));
       socket.getOutputStream().write(ByteBufUtil.getBytes(forged));
       forged.release();
@@ -334,7 +334,9 @@ class TcpTransportTest {
   void skipsUnreadableMessage() throws Exception {
     try (var socket = n2.openRawConnection()) {
       n2.write(
-          socket, Hello.TYPE, new Hello(n1.address.toString(), n2.address.toString()).toBytes());
+          socket,
+          HelloFrame.TYPE,
+          new HelloFrame(n1.address.toString(), n2.address.toString()).toBytes());
       n2.write(socket, UNKNOWN_FRAME_TYPE, new byte[1]);
       var truncatedContent = new byte[] {0, 9, 1};
       n2.write(socket, ReplicationFrames.APPEND_ENTRIES, truncatedContent);
@@ -377,7 +379,8 @@ class TcpTransportTest {
     var context = certificates.of("eve").context();
     try (var socket =
         context.getSocketFactory().createSocket("127.0.0.1", SETTINGS.port(b.address))) {
-      var hello = FrameFormat.write(Hello.TYPE, new Hello("x", b.address.toString()).toBytes());
+      var hello =
+          FrameFormat.write(HelloFrame.TYPE, new HelloFrame("x", b.address.toString()).toBytes());
       var ping = new FrameFormat(serializer()).write(new Ping("x", 99, 0));
       // Both frames arrive together with the end of the TLS handshake.
       var both = Unpooled.wrappedBuffer(hello, ping);

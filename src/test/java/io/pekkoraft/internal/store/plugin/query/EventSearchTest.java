@@ -14,7 +14,7 @@ import io.pekkoraft.internal.store.TimeRanges.Range;
 import io.pekkoraft.internal.store.client.StoredEvent;
 import io.pekkoraft.internal.store.reader.ActorHost;
 import io.pekkoraft.internal.store.reader.FeedReader;
-import io.pekkoraft.internal.store.reader.Readers;
+import io.pekkoraft.internal.store.reader.NodeReaders;
 import io.pekkoraft.internal.store.writer.ScriptedStore;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,7 +40,7 @@ class EventSearchTest {
   private static final ActorHost HOST = new ActorHost(KIT.system(), "readers", () -> 0);
 
   private final ScriptedStore store = new ScriptedStore(3);
-  private final Readers readers = new Readers(store, HOST, Duration.ZERO, 1 << 20);
+  private final NodeReaders readers = new NodeReaders(store, HOST, Duration.ZERO, 1 << 20);
   private final FeedEntries entries = new FeedEntries(readers, store, store.clock(), Duration.ZERO);
 
   private void writeEachMinute(int count, int bytes) {

@@ -4,7 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
-import io.pekkoraft.internal.core.raft.leader.Successors;
+import io.pekkoraft.internal.core.raft.leader.TransferTargets;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
@@ -30,7 +30,7 @@ public final class FullDisks implements PeerFeature {
   private final PeerContext context;
   private final PeerState state;
   private final Replicator replicator;
-  private final Successors successors;
+  private final TransferTargets successors;
   private final LeadershipTransfer transfer;
   private final SortedMap<PeerId, Integer> remainingHeartbeats = new TreeMap<>();
   private int heartbeatsUntilTransfer;
@@ -39,7 +39,7 @@ public final class FullDisks implements PeerFeature {
       PeerContext context,
       PeerState state,
       Replicator replicator,
-      Successors successors,
+      TransferTargets successors,
       LeadershipTransfer transfer) {
     this.context = context;
     this.state = state;

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.raft.feature.disk;
 
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
-import io.pekkoraft.internal.core.raft.leader.Successors;
+import io.pekkoraft.internal.core.raft.leader.TransferTargets;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckDisk;
 
@@ -12,7 +12,7 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckDisk;
  * it.
  */
 public record StalledLeaderTransfer(
-    DiskStallDetector detector, Successors successors, LeadershipTransfer transfer)
+    DiskStallDetector detector, TransferTargets successors, LeadershipTransfer transfer)
     implements PeerFeature {
   @Override
   public void addHandlers(Handlers handlers) {

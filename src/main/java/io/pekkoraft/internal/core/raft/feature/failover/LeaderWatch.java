@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.core.raft.feature.failover;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.common.util.SchedulerTimers;
 import io.pekkoraft.internal.core.raft.peer.LeasePromise;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
@@ -68,7 +68,7 @@ public final class LeaderWatch implements PeerFeature {
       return;
     }
     if (leasePromise.isValid()) {
-      var wait = Timers.atLeastANanosecond(leasePromise.remaining());
+      var wait = SchedulerTimers.atLeastANanosecond(leasePromise.remaining());
       context.timers().startSingleTimer(report, report, wait);
     } else {
       forgetLeader.run();

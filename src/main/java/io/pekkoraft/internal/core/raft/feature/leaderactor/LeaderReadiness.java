@@ -6,7 +6,7 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
-import io.pekkoraft.internal.core.raft.protocol.Leadership;
+import io.pekkoraft.internal.core.raft.protocol.LeadershipPeriod;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import java.util.Optional;
@@ -62,7 +62,9 @@ public final class LeaderReadiness implements PeerFeature {
       sentinel = sentinel.or(() -> Optional.of(spawnSentinel()));
       request
           .replyTo()
-          .tell(new Leadership(state.term(), context.actor().getSelf(), sentinel.orElseThrow()));
+          .tell(
+              new LeadershipPeriod(
+                  state.term(), context.actor().getSelf(), sentinel.orElseThrow()));
     }
   }
 

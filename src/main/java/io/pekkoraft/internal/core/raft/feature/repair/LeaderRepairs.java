@@ -4,7 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
-import io.pekkoraft.internal.core.raft.leader.Successors;
+import io.pekkoraft.internal.core.raft.leader.TransferTargets;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
@@ -28,7 +28,7 @@ public final class LeaderRepairs implements PeerFeature {
   private final Outbox outbox;
   private final PeerSnapshots snapshots;
   private final Replicator replicator;
-  private final Successors successors;
+  private final TransferTargets successors;
   private final LeadershipTransfer transfer;
   private final Map<PeerId, Barrier> barriers = new TreeMap<>();
 
@@ -39,7 +39,7 @@ public final class LeaderRepairs implements PeerFeature {
       Outbox outbox,
       PeerSnapshots snapshots,
       Replicator replicator,
-      Successors successors,
+      TransferTargets successors,
       LeadershipTransfer transfer) {
     this.state = state;
     this.outbox = outbox;

@@ -11,8 +11,8 @@ import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
@@ -98,7 +98,7 @@ public final class LeaderTimers implements PeerFeature {
     var now = state.clock().nowMillis();
     var firstAtInstant = timers.first(Timer.Clock.WALL);
     // Only timers with an instant depend on the wall clock.
-    var time = new Stamp(now, firstAtInstant.isPresent() ? context.wallMillis() : 0);
+    var time = new EntryTimestamp(now, firstAtInstant.isPresent() ? context.wallMillis() : 0);
     var untilInstant = firstAtInstant.map(timer -> timer.remainingMillis(time));
     var dueAt = timers.first(Timer.Clock.ELAPSED).map(Timer::dueAtMillis).orElse(NEVER);
     var isDue = now >= dueAt || untilInstant.filter(millis -> millis <= 0).isPresent();
@@ -131,7 +131,7 @@ public final class LeaderTimers implements PeerFeature {
    * the next batch. A batch may be as large as all of them, so that timers fire as fast as clients
    * can start them.
    */
-  private LogIndex fire(TimerTable timers, Stamp now) {
+  private LogIndex fire(TimerTable timers, EntryTimestamp now) {
     for (var timer : timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()))) {
       var entry = entryFor(timer);
       // The wall clock may have jumped since the last stamp, or may jump back now. The command must

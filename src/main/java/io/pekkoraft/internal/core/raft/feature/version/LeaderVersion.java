@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.raft.feature.version;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.core.raft.leader.Followers;
+import io.pekkoraft.internal.core.raft.leader.FollowerTracker;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
@@ -31,7 +31,7 @@ public final class LeaderVersion implements PeerFeature {
   private final LeaderContact leaderContact;
   private final Replicator replicator;
   private final LeadershipTransfer transfer;
-  private final Followers followers;
+  private final FollowerTracker followers;
   private final ReportedVersions reported;
   private final long electedAtNanos;
 

@@ -1,19 +1,19 @@
 package io.pekkoraft.internal.core.raft.feature.version;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.core.raft.leader.Followers;
+import io.pekkoraft.internal.core.raft.leader.FollowerTracker;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The versions of the state machine that a leader's followers have reported. */
 final class ReportedVersions {
-  private final Followers followers;
+  private final FollowerTracker followers;
   private final SortedMap<PeerId, Report> reports = new TreeMap<>();
 
   private record Report(int version, long round) {}
 
-  ReportedVersions(Followers followers) {
+  ReportedVersions(FollowerTracker followers) {
     this.followers = followers;
   }
 

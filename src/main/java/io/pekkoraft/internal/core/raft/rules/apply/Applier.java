@@ -51,7 +51,7 @@ public final class Applier<State> {
   private final DecodedCommands decoded = new DecodedCommands();
 
   /** The values of the entry that is being applied. They count once that has succeeded. */
-  private Optional<Published> publishing = Optional.empty();
+  private Optional<SerializedNotification> publishing = Optional.empty();
 
   /** Set instead of {@link #publishing} if the values can't be sent to subscribers. */
   private Optional<NotificationBuffer.Loss> losing = Optional.empty();
@@ -389,13 +389,13 @@ public final class Applier<State> {
    *
    * @throws CommandFailed if release 0.3.0 has refused the command because of its values
    */
-  private Optional<Published> serializePublished(LogIndex index, List<Object> values) {
+  private Optional<SerializedNotification> serializePublished(LogIndex index, List<Object> values) {
     if (values.isEmpty()) {
       return Optional.empty();
     }
     try {
-      return Optional.of(Published.of(index, values, codecOfRules()));
-    } catch (Published.UndeliverableException e) {
+      return Optional.of(SerializedNotification.of(index, values, codecOfRules()));
+    } catch (SerializedNotification.UndeliverableException e) {
       if (runtime.hasLegacyRules() && canUndo.getAsBoolean()) {
         throw EffectRefusal.because(e.getMessage());
       }

@@ -60,15 +60,15 @@ public final class NotificationBuffer {
   }
 
   /**
-   * Sets the limit for the sum of {@link Published#size}, which is 0 at first. The values of the
-   * latest command are kept even if they exceed it.
+   * Sets the limit for the sum of {@link SerializedNotification#size}, which is 0 at first. The
+   * values of the latest command are kept even if they exceed it.
    */
   public void limitTo(long maxBytes) {
     this.maxBytes = maxBytes;
   }
 
   /** Adds the values of the command that was applied last. */
-  void add(Published published) {
+  void add(SerializedNotification published) {
 
     buffered.add(Packed.of(published));
     bytes += published.size();
@@ -114,15 +114,18 @@ public final class NotificationBuffer {
     return index.isAtLeast(lastDiscarded);
   }
 
-  /** The next notifications after {@code index}, with up to {@link Published#MAX_BYTES}. */
-  public List<Published> after(LogIndex index) {
-    var page = new ArrayList<Published>();
+  /**
+   * The next notifications after {@code index}, with up to {@link
+   * SerializedNotification#MAX_BYTES}.
+   */
+  public List<SerializedNotification> after(LogIndex index) {
+    var page = new ArrayList<SerializedNotification>();
     var size = 0L;
     var kept = buffered.subList(first, buffered.size());
     var found = Collections.binarySearch(kept, new Packed(index.value(), 0, new byte[0]), BY_INDEX);
     for (var packed : kept.subList(found >= 0 ? found + 1 : -found - 1, kept.size())) {
       size += packed.size();
-      if (size > Published.MAX_BYTES) {
+      if (size > SerializedNotification.MAX_BYTES) {
         break;
       }
       page.add(packed.unpack());
@@ -131,13 +134,13 @@ public final class NotificationBuffer {
   }
 
   /**
-   * A {@link Published} as two objects instead of six. The garbage collector copies each object of
-   * the buffer several times, because it outlives the young generation.
+   * A {@link SerializedNotification} as two objects instead of six. The garbage collector copies
+   * each object of the buffer several times, because it outlives the young generation.
    *
    * @param values each value after its length of four bytes
    */
   private record Packed(long index, long size, byte[] values) {
-    static Packed of(Published published) {
+    static Packed of(SerializedNotification published) {
       var length = 0;
       for (var value : published.values()) {
         length += Integer.BYTES + value.size();
@@ -149,7 +152,7 @@ public final class NotificationBuffer {
       return new Packed(published.index().value(), published.size(), out.array());
     }
 
-    Published unpack() {
+    SerializedNotification unpack() {
       var unpacked = new ArrayList<Bytes>();
       var in = ByteBuffer.wrap(values);
       while (in.hasRemaining()) {
@@ -157,7 +160,7 @@ public final class NotificationBuffer {
         unpacked.add(new Bytes(values, in.position(), length));
         in.position(in.position() + length);
       }
-      return new Published(LogIndex.of(index), unpacked);
+      return new SerializedNotification(LogIndex.of(index), unpacked);
     }
   }
 }

@@ -4,7 +4,7 @@ import io.pekkoraft.CommandContext;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 
 /**
@@ -20,7 +20,7 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  *     must therefore be applied by the rules of that release
  */
 public record RuntimeState(
-    Stamp stamp,
+    EntryTimestamp stamp,
     long sessionMillis,
     TimerTable timers,
     int version,
@@ -28,14 +28,15 @@ public record RuntimeState(
     LogIndex lastPublished,
     boolean hasLegacyRules) {
   public static final RuntimeState INITIAL =
-      new RuntimeState(Stamp.ZERO, 0, TimerTable.EMPTY, 1, LogIndex.ZERO, LogIndex.ZERO, false);
+      new RuntimeState(
+          EntryTimestamp.ZERO, 0, TimerTable.EMPTY, 1, LogIndex.ZERO, LogIndex.ZERO, false);
 
   /**
    * Advances the time to that of the next entry.
    *
    * @param isSameTerm whether the leader of the previous entry has appended it
    */
-  RuntimeState at(Stamp next, boolean isSameTerm) {
+  RuntimeState at(EntryTimestamp next, boolean isSameTerm) {
     var withLeader = isSameTerm ? next.elapsedMillis() - stamp.elapsedMillis() : 0;
     return new RuntimeState(
         next,

@@ -13,7 +13,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 
 /**
- * The facts that a peer knows about itself at one moment; the input of {@link Diagnosis}.
+ * The facts that a peer knows about itself at one moment; the input of {@link PeerDiagnosis}.
  *
  * @param leaderlessFor the duration for which the peer has known no leader; empty if it knows one
  * @param diskWaitingFor how long the current write has been waiting for the disk; zero if no write

@@ -147,7 +147,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
   }
 
   private static int stampBytes(byte kindByte) {
-    return (kindByte & STAMPED) == 0 ? 0 : Stamp.BYTES;
+    return (kindByte & STAMPED) == 0 ? 0 : EntryTimestamp.BYTES;
   }
 
   private static void skipPayload(ByteBuffer buffer, int stampBytes) {
@@ -244,18 +244,18 @@ public final class EntryBatch implements Iterable<LogEntry> {
     return new LogEntry(term(slot), kind(slot), payload, stamp(slot));
   }
 
-  private @Nullable Stamp stamp(int slot) {
+  private @Nullable EntryTimestamp stamp(int slot) {
     if (stampBytes(packed.array()[arrayOffset(slot) + KIND_OFFSET]) == 0) {
       return null;
     }
     var offset = arrayOffset(slot) + LogEntry.HEADER_BYTES;
-    return new Stamp(
+    return new EntryTimestamp(
         (long) LONG.get(packed.array(), offset),
         (long) LONG.get(packed.array(), offset + Long.BYTES));
   }
 
   /** The stamp of the last entry that has one. */
-  public Optional<Stamp> lastStamp() {
+  public Optional<EntryTimestamp> lastStamp() {
     for (var slot = size() - 1; slot >= 0; slot--) {
       var stamp = stamp(slot);
       if (stamp != null) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param payload the content, whose format depends on {@code kind}
  * @param stamp null if the entry has the time of the entry before it
  */
-public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stamp) {
+public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimestamp stamp) {
   /** The size in bytes of an entry without its stamp and payload. */
   public static final int HEADER_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
@@ -101,7 +101,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stam
     this(term, kind, payload, null);
   }
 
-  public LogEntry withStamp(@Nullable Stamp other) {
+  public LogEntry withStamp(@Nullable EntryTimestamp other) {
     return new LogEntry(term, kind, payload, other);
   }
 
@@ -149,7 +149,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stam
 
   /** The size of this entry in a batch, in bytes. */
   public int packedSize() {
-    return HEADER_BYTES + (stamp == null ? 0 : Stamp.BYTES) + payload.size();
+    return HEADER_BYTES + (stamp == null ? 0 : EntryTimestamp.BYTES) + payload.size();
   }
 
   @Override

@@ -100,7 +100,7 @@ public final class RaftLog {
   }
 
   /** The stamp of the last entry in memory that has one. */
-  public Optional<Stamp> lastStamp() {
+  public Optional<EntryTimestamp> lastStamp() {
     for (var slot = entries.size() - 1; slot >= 0; slot--) {
       var stamp = entries.get(slot).stamp();
       if (stamp != null) {

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.core.raft.rules.time;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 
 /**
  * A pending timer.
@@ -15,7 +15,7 @@ import io.pekkoraft.internal.core.raft.rules.log.Stamp;
  */
 public record Timer(
     String name, LogIndex startedAt, Clock clock, long deadlineMillis, Bytes command) {
-  /** The two clocks of a {@link Stamp}. */
+  /** The two clocks of a {@link EntryTimestamp}. */
   public enum Clock {
     /** The group's elapsed time. The deadline is the stamp of the starting command plus a delay. */
     ELAPSED,
@@ -40,15 +40,15 @@ public record Timer(
   }
 
   /** The time from {@code now} until the deadline; negative if the deadline has passed. */
-  public long remainingMillis(Stamp now) {
+  public long remainingMillis(EntryTimestamp now) {
     return deadlineMillis - readClock(now);
   }
 
-  public boolean isDue(Stamp now) {
+  public boolean isDue(EntryTimestamp now) {
     return readClock(now) >= dueAtMillis();
   }
 
-  private long readClock(Stamp now) {
+  private long readClock(EntryTimestamp now) {
     return clock == Clock.WALL ? now.wallMillis() : now.elapsedMillis();
   }
 

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.raft.rules.time;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
@@ -103,7 +103,7 @@ public final class TimerTable implements Iterable<Timer> {
    *
    * @param max the maximum number of timers to return
    */
-  public List<Timer> due(Stamp now, int max) {
+  public List<Timer> due(EntryTimestamp now, int max) {
     return Stream.of(Timer.Clock.values())
         .flatMap(clock -> on(clock).limit(max).takeWhile(timer -> timer.isDue(now)))
         .sorted(Comparator.comparingLong(timer -> timer.remainingMillis(now)))

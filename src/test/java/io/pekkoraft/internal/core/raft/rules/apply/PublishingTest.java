@@ -147,7 +147,8 @@ class PublishingTest {
     assertThat(peer.buffer.isCompleteAfter(LogIndex.ZERO)).isFalse();
     assertThat(peer.buffer.lastLoss().orElseThrow().problem()).contains("java.lang.Object");
 
-    assertThat(peer.apply("x".repeat(Published.MAX_BYTES)).orElseThrow().failure()).isNull();
+    assertThat(peer.apply("x".repeat(SerializedNotification.MAX_BYTES)).orElseThrow().failure())
+        .isNull();
     assertThat(peer.buffer.lastLoss().orElseThrow().problem()).contains("the limit is 524288");
   }
 
@@ -199,7 +200,7 @@ class PublishingTest {
   @Test
   @DisplayName("a page fits into a frame, and has at least one notification")
   void page() {
-    var large = "x".repeat(Published.MAX_BYTES - 64 - "=".length());
+    var large = "x".repeat(SerializedNotification.MAX_BYTES - 64 - "=".length());
     List.of(large, "a").forEach(peer::apply);
 
     assertThat(peer.buffer.after(LogIndex.ZERO)).hasSize(1);
@@ -209,7 +210,7 @@ class PublishingTest {
   @Test
   @DisplayName("a value that can't be deserialized fails a subscriber to any type")
   void unreadable() {
-    var published = new Published(LogIndex.of(7), List.of(codec.encode("unreadable")));
+    var published = new SerializedNotification(LogIndex.of(7), List.of(codec.encode("unreadable")));
     assertThatThrownBy(() -> published.decode(Long.class, codec))
         .isInstanceOf(SubscriptionFailed.class)
         .hasMessageContaining("index 7");

@@ -22,9 +22,9 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.core.raft.rules.log.EntryList;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.session.SessionEntry;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
@@ -90,19 +90,19 @@ class SessionApplierTest {
   private LogEntry open(long timestampMillis) {
     return new SessionEntry.Open(SESSION, LIMITS)
         .toLogEntry(TERM)
-        .withStamp(new Stamp(timestampMillis, 0));
+        .withStamp(new EntryTimestamp(timestampMillis, 0));
   }
 
   private LogEntry command(SerialNumber number, Duration timestamp, String command) {
     return new SessionEntry.Command(number, codec.encode(new Text(command)))
         .toLogEntry(TERM)
-        .withStamp(new Stamp(timestamp.toMillis(), 0));
+        .withStamp(new EntryTimestamp(timestamp.toMillis(), 0));
   }
 
   private static LogEntry keepAlive(long lowestUnanswered, Duration timestamp) {
     return new SessionEntry.KeepAlive(SESSION, lowestUnanswered)
         .toLogEntry(TERM)
-        .withStamp(new Stamp(timestamp.toMillis(), 0));
+        .withStamp(new EntryTimestamp(timestamp.toMillis(), 0));
   }
 
   private static void assertFailure(Outcome outcome, Class<? extends RaftException> type) {

@@ -16,9 +16,9 @@ import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.core.raft.rules.log.EntryList;
+import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
-import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.time.ElapsedClock;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
@@ -100,7 +100,7 @@ class TimerApplierTest {
   @Test
   @DisplayName("a command has the time of the last stamp, and the version of the last raise")
   void context() {
-    apply(LogEntry.noOp(TERM).withStamp(new Stamp(5, 1234)));
+    apply(LogEntry.noOp(TERM).withStamp(new EntryTimestamp(5, 1234)));
     run(effect -> effect);
     apply(LogEntry.version(TERM, 2));
     apply(LogEntry.version(TERM, 1));
@@ -181,7 +181,7 @@ class TimerApplierTest {
     var nanos = new AtomicLong();
     var clock = new ElapsedClock(nanos::get);
     nanos.set(7_999_999);
-    apply(LogEntry.noOp(TERM).withStamp(new Stamp(clock.nowMillis(), 0)));
+    apply(LogEntry.noOp(TERM).withStamp(new EntryTimestamp(clock.nowMillis(), 0)));
     var delay = Duration.ofNanos(2_500_000);
     run(effect -> effect.thenStartTimer("a", delay, new Text("ring")));
 
@@ -232,7 +232,7 @@ class TimerApplierTest {
     assertThat(run(late).failure()).hasCauseInstanceOf(IllegalArgumentException.class);
     assertThat(applier.rulesChangedAt()).isEqualTo(LogIndex.ZERO);
 
-    apply(LogEntry.noOp(TERM).withStamp(new Stamp(5, 0)));
+    apply(LogEntry.noOp(TERM).withStamp(new EntryTimestamp(5, 0)));
     assertThat(run(late).failure()).isNull();
     assertThat(timers().first(Timer.Clock.ELAPSED).orElseThrow().deadlineMillis()).isEqualTo(5);
     assertThat(applier.rulesChangedAt()).isEqualTo(LogIndex.of(3));
@@ -359,11 +359,11 @@ class TimerApplierTest {
     startAt("instant", Instant.ofEpochMilli(5000).minusNanos(1));
     startAt("never", Instant.MAX);
 
-    assertThat(timers().due(new Stamp(0, 4999), 9)).isEmpty();
-    assertThat(timers().due(new Stamp(0, 5000), 9))
+    assertThat(timers().due(new EntryTimestamp(0, 4999), 9)).isEmpty();
+    assertThat(timers().due(new EntryTimestamp(0, 5000), 9))
         .extracting(Timer::name)
         .containsExactly("instant");
-    assertThat(timers().due(new Stamp(1 << 30, 0), 9))
+    assertThat(timers().due(new EntryTimestamp(1 << 30, 0), 9))
         .extracting(Timer::name)
         .containsExactly("delay");
   }
@@ -375,7 +375,7 @@ class TimerApplierTest {
     startAt("recent", Instant.ofEpochMilli(8999));
     startAt("ancient", Instant.MIN);
 
-    assertThat(timers().due(new Stamp(2000, 9000), 2))
+    assertThat(timers().due(new EntryTimestamp(2000, 9000), 2))
         .extracting(Timer::name)
         .containsExactly("ancient", "delay");
   }

@@ -36,9 +36,9 @@ public final class TestPeers {
   /** The problems that follow from the status alone. */
   public static Explanation explained(RaftStatus status) {
     if (status.role() == RaftStatus.Role.RECOVERING) {
-      return Diagnosis.whileRecovering(status, Duration.ZERO);
+      return PeerDiagnosis.whileRecovering(status, Duration.ZERO);
     }
-    return Diagnosis.about(
+    return PeerDiagnosis.about(
         new PeerFacts(
             status,
             Optional.of(Duration.ZERO).filter(time -> status.leader().isEmpty()),

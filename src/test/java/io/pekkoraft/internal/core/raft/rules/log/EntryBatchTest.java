@@ -105,7 +105,7 @@ class EntryBatchTest {
   @Test
   @DisplayName("a stamp takes 16 bytes, and only in the entries that have one")
   void stamps() {
-    var stamped = C.withStamp(new Stamp(5, -1));
+    var stamped = C.withStamp(new EntryTimestamp(5, -1));
     var packed = EntryBatch.of(A, stamped, C).packed();
 
     assertThat(HexFormat.of().formatHex(EntryBatch.of(stamped).packed().toArray()))

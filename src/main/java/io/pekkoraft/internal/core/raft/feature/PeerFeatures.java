@@ -1,0 +1,176 @@
+package io.pekkoraft.internal.core.raft.feature;
+
+import io.pekkoraft.internal.core.raft.feature.digest.ConsistencyCheck;
+import io.pekkoraft.internal.core.raft.feature.digest.LeaderDigests;
+import io.pekkoraft.internal.core.raft.feature.disk.DiskStallDetector;
+import io.pekkoraft.internal.core.raft.feature.disk.FullDiskReports;
+import io.pekkoraft.internal.core.raft.feature.disk.FullDisks;
+import io.pekkoraft.internal.core.raft.feature.disk.StalledLeaderTransfer;
+import io.pekkoraft.internal.core.raft.feature.failover.LeaderWatch;
+import io.pekkoraft.internal.core.raft.feature.failover.StaggeredElection;
+import io.pekkoraft.internal.core.raft.feature.leaderactor.FailingActorTransfer;
+import io.pekkoraft.internal.core.raft.feature.leaderactor.LeaderActorFailures;
+import io.pekkoraft.internal.core.raft.feature.leaderactor.LeaderReadiness;
+import io.pekkoraft.internal.core.raft.feature.notification.NotificationPolls;
+import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
+import io.pekkoraft.internal.core.raft.feature.repair.FollowerRepair;
+import io.pekkoraft.internal.core.raft.feature.repair.LeaderRepairs;
+import io.pekkoraft.internal.core.raft.feature.roundtrip.StateRoundTrips;
+import io.pekkoraft.internal.core.raft.feature.timer.FailedTimers;
+import io.pekkoraft.internal.core.raft.feature.timer.LeaderTimers;
+import io.pekkoraft.internal.core.raft.feature.version.LeaderVersion;
+import io.pekkoraft.internal.core.raft.feature.version.VersionMismatch;
+import io.pekkoraft.internal.core.raft.leader.LeaderParts;
+import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Creates the features of one peer, and decides which of them each role has. The features in the
+ * fields of this class last as long as the peer. The others are created anew for each role.
+ */
+public final class PeerFeatures {
+  private final Peer peer;
+  private final PeerContext context;
+  private final PeerState state;
+  private final DataLoss dataLoss;
+  private final DiskStallDetector diskStall;
+  private final ConsistencyCheck consistencyCheck;
+  private final StateRoundTrips roundTrips;
+  private final NotificationPolls polls;
+  private final VersionMismatch versionMismatch;
+  private final FailedTimers failedTimers;
+  private final LeaderActorFailures actorFailures;
+
+  /**
+   * @param recovered the state that the peer has read from its journal
+   */
+  public PeerFeatures(Peer peer, Recovered recovered) {
+    this.peer = peer;
+    this.context = peer.context();
+    this.state = peer.state();
+    this.dataLoss = new DataLoss(recovered, state, context.peerEventLog());
+    this.diskStall = new DiskStallDetector(context, state, peer.persistence());
+    this.consistencyCheck =
+        new ConsistencyCheck(
+            context, state, peer.outbox(), peer.applier(), peer.snapshots().workers());
+    this.roundTrips =
+        new StateRoundTrips(context, peer.applier(), peer.snapshots(), peer.stateFault());
+    this.versionMismatch = new VersionMismatch(state, peer.applier());
+    this.polls =
+        new NotificationPolls(
+            context, state, peer.applier(), dataLoss, versionMismatch::whyNotServing);
+    this.failedTimers = new FailedTimers(context, peer.applier());
+    this.actorFailures = new LeaderActorFailures(context, state, peer.outbox());
+    peer.readReplies().serve(OpenSubscription.class, () -> polls.open().value());
+  }
+
+  /** Returns the features that a peer has in every role. */
+  public PeerFeature ofAnyRole() {
+    return withCommonFeatures();
+  }
+
+  /**
+   * Creates the features of a follower.
+   *
+   * @param forgetLeader makes the peer a follower that knows no leader
+   * @param mayBeInterimLeader tells whether the peer could be elected, but not serve as the leader
+   * @param campaign makes the peer a pre-candidate
+   */
+  public PeerFeature ofFollower(
+      Runnable forgetLeader, BooleanSupplier mayBeInterimLeader, Runnable campaign) {
+    return withCommonFeatures(
+        new FollowerRepair(context, state, dataLoss, peer.outbox(), mayBeInterimLeader, campaign),
+        new FullDiskReports(context, state, peer.outbox()),
+        new LeaderWatch(context, peer.leasePromise(), staggeredElection(), forgetLeader));
+  }
+
+  /**
+   * The features of a leader.
+   *
+   * @param all the features, for the role
+   * @param digests the state comparison, for the leader's status
+   * @param fullDisks the rules for full disks, for the leader's status
+   */
+  public record LeaderFeatures(PeerFeature all, LeaderDigests digests, FullDisks fullDisks) {}
+
+  /** Creates the features of a leader. */
+  public LeaderFeatures ofLeader(LeaderParts leader) {
+    var applier = peer.applier();
+    var replicator = leader.replicator();
+    var transfer = leader.transfer();
+    var digests = new LeaderDigests(context, state, consistencyCheck, replicator, transfer);
+    var fullDisks = new FullDisks(context, state, replicator, leader.successors(), transfer);
+    var all =
+        withCommonFeatures(
+            new LeaderVersion(state, applier, peer.leaderContact(), replicator, transfer),
+            new LeaderRepairs(
+                state, peer.outbox(), peer.snapshots(), replicator, leader.successors(), transfer),
+            new LeaderReadiness(context, state, applier, replicator.firstOwnIndex()),
+            new FailingActorTransfer(actorFailures, leader),
+            new LeaderTimers(context, state, applier, replicator, leader.commands(), transfer),
+            new StalledLeaderTransfer(diskStall, leader.successors(), transfer),
+            fullDisks,
+            digests);
+    return new LeaderFeatures(all, digests, fullDisks);
+  }
+
+  /** The features of the role come first, so their message handlers take precedence. */
+  private PeerFeature withCommonFeatures(PeerFeature... ofRole) {
+    var common =
+        Stream.of(
+            dataLoss,
+            diskStall,
+            consistencyCheck,
+            roundTrips,
+            polls,
+            versionMismatch,
+            failedTimers,
+            actorFailures);
+    return new CombinedFeatures(Stream.concat(Stream.of(ofRole), common));
+  }
+
+  private StaggeredElection staggeredElection() {
+    return new StaggeredElection(context, state, peer.leaderContact(), peer.electionTimer());
+  }
+
+  /** Called once, after the peer has become a follower for the first time. */
+  public void onPeerStart() {
+    // A removed leader may still rely on a lease that this peer has promised (thesis §6.4.1).
+    if (!peer.leasePromise().isValid()) {
+      staggeredElection().shortenFirstTimeout();
+    }
+  }
+
+  /** Called once, when the peer stops. */
+  public void onPeerStop() {
+    polls.abandon();
+  }
+
+  // The state of the features that the peer's status reports.
+
+  public FailedTimers failedTimers() {
+    return failedTimers;
+  }
+
+  public LeaderActorFailures leaderActorFailures() {
+    return actorFailures;
+  }
+
+  public DataLoss dataLoss() {
+    return dataLoss;
+  }
+
+  public NotificationPolls polls() {
+    return polls;
+  }
+
+  public DiskStallDetector diskStall() {
+    return diskStall;
+  }
+}

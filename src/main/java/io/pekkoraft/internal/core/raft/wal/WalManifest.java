@@ -1,0 +1,106 @@
+package io.pekkoraft.internal.core.raft.wal;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The file that lists the segments of a journal, and how far each is known to be on disk. The
+ * segments alone can't show that the end of the log is lost: a shortened log is a valid log.
+ *
+ * @param format the version of the format of all files of the journal
+ * @param journalId a random number that identifies the journal
+ * @param segments the oldest first. The newest segment may continue after its recorded end
+ * @param lastLoss a random number that changes whenever the journal finds that it has lost the end
+ *     of its log; 0 if that has never happened
+ * @param acceptedLoss the last value of {@code lastLoss} that an operator has accepted for ordinary
+ *     persistent actors
+ */
+record WalManifest(
+    int format, long journalId, List<Extent> segments, long lastLoss, long acceptedLoss) {
+  static final String FILE = "journal.manifest";
+
+  private static final int FORMAT = 2;
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** The byte positions of a segment, from {@code start} to {@code end} (exclusive). */
+  record Extent(long number, long start, long end) {}
+
+  WalManifest {
+    segments = List.copyOf(segments);
+  }
+
+  static WalManifest ofNewJournal() {
+    return new WalManifest(FORMAT, randomId(), List.of(), 0, 0);
+  }
+
+  /**
+   * Reads the manifest of a directory; empty if there is none.
+   *
+   * @throws ChecksummedFile.Damaged if its checksum is wrong
+   * @throws WalException.NotOpened if the journal has another format
+   */
+  static Optional<WalManifest> read(Path directory) throws IOException {
+
+    var text = new ChecksummedFile(directory.resolve(FILE)).read();
+    if (text.isEmpty()) {
+      return Optional.empty();
+    }
+    var json = JSON.readTree(text.get());
+    var format = json.path("format").asInt();
+    if (format != FORMAT) {
+      throw otherFormat(directory, format);
+    }
+    return Optional.of(JSON.treeToValue(json, WalManifest.class));
+  }
+
+  private static WalException otherFormat(Path directory, int format) {
+    return new WalException.NotOpened(
+        "the journal in ["
+            + directory
+            + "] has the format version "
+            + format
+            + ", but this version of the library supports only "
+            + FORMAT
+            + ". Use the version that wrote it, or an empty directory",
+        null);
+  }
+
+  /** Replaces the manifest of a directory atomically, and returns when it is on disk. */
+  void write(Path directory) throws IOException {
+    new ChecksummedFile(directory.resolve(FILE)).write(JSON.writeValueAsString(this));
+  }
+
+  /** The newest segment; in a new journal, an empty extent before the first segment. */
+  Extent newest() {
+    return segments.isEmpty() ? new Extent(0, 0, 0) : segments.get(segments.size() - 1);
+  }
+
+  WalManifest withEnd(long end) {
+    var extents = new ArrayList<>(segments);
+    extents.set(extents.size() - 1, new Extent(newest().number(), newest().start(), end));
+    return withSegments(extents);
+  }
+
+  WalManifest withSegments(List<Extent> extents) {
+    return new WalManifest(format, journalId, extents, lastLoss, acceptedLoss);
+  }
+
+  WalManifest withNewLoss() {
+    return new WalManifest(format, journalId, segments, randomId(), acceptedLoss);
+  }
+
+  WalManifest withLossAccepted() {
+    return new WalManifest(format, journalId, segments, lastLoss, lastLoss);
+  }
+
+  private static long randomId() {
+    return new SecureRandom().nextLong(1, Long.MAX_VALUE);
+  }
+}

@@ -1,0 +1,116 @@
+package io.pekkoraft.internal.core.raft.wal;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/**
+ * A file of the journal's log. A <em>byte position</em> is an offset in the whole log, counted
+ * across all segments. A file that is reused for a later segment gets new positions. Below, {@code
+ * format:8} is a field of 8 bytes, and {@code 0:4} is 4 bytes of zeros.
+ *
+ * <pre>
+ * file    header  batch  batch ...
+ * header  format:8  journalId:8  number:8  start:8  crc32c:4  0:4
+ * </pre>
+ */
+final class WalSegment {
+  static final int HEADER_BYTES = 40;
+
+  /** The magic bytes "PKRAFT", followed by the format version 2 in two bytes. */
+  private static final long FORMAT = 0x504b524146540002L;
+
+  private static final int CHECKSUM_OFFSET = 4 * Long.BYTES;
+
+  private final Path file;
+  private final Header header;
+
+  /**
+   * The total size of this segment's records that are still needed, as {@link SegmentedLog} defines
+   * it. Changed under the monitor of the {@link EventIndex}.
+   */
+  private volatile long neededBytes;
+
+  /** The position after the last batch that is on disk. */
+  private volatile long end;
+
+  /**
+   * The header at the beginning of a segment's file.
+   *
+   * @param journalId a random number, the same in all files of a journal
+   * @param number the number of the segment; the first segment of a journal has the number 1
+   * @param start the position of the file's first byte
+   */
+  record Header(long journalId, long number, long start) {
+    ByteBuffer encode() {
+      ByteBuffer out =
+          ByteBuffer.allocate(HEADER_BYTES)
+              .putLong(FORMAT)
+              .putLong(journalId)
+              .putLong(number)
+              .putLong(start);
+      return out.putInt(checksum(out.array())).putInt(0).flip();
+    }
+
+    /** Decodes the header at the beginning of a file's content; empty if there is no valid one. */
+    static Optional<Header> decode(ByteBuffer content) {
+      if (content.limit() < HEADER_BYTES) {
+        return Optional.empty();
+      }
+      ByteBuffer in = content.slice(0, HEADER_BYTES).position(Long.BYTES);
+      var header = new Header(in.getLong(), in.getLong(), in.getLong());
+      return header.encode().equals(in.rewind()) ? Optional.of(header) : Optional.empty();
+    }
+
+    private static int checksum(byte[] header) {
+      var crc = new CRC32C();
+      crc.update(header, 0, CHECKSUM_OFFSET);
+      return (int) crc.getValue();
+    }
+  }
+
+  WalSegment(Path file, Header header) {
+    this.file = file;
+    this.header = header;
+    this.end = header.start() + HEADER_BYTES;
+  }
+
+  Path file() {
+    return file;
+  }
+
+  Header header() {
+    return header;
+  }
+
+  long start() {
+    return header.start();
+  }
+
+  long end() {
+    return end;
+  }
+
+  /** Notes that the batches before this offset of the file are on disk. */
+  void extendTo(int offset) {
+    end = start() + offset;
+  }
+
+  WalManifest.Extent extent() {
+    return new WalManifest.Extent(header.number(), start(), end);
+  }
+
+  long neededBytes() {
+    return neededBytes;
+  }
+
+  void addNeededBytes(long bytes) {
+    neededBytes += bytes;
+  }
+
+  @Override
+  public String toString() {
+    return file.toString();
+  }
+}

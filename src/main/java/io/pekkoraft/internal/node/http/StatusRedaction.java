@@ -1,0 +1,161 @@
+package io.pekkoraft.internal.node.http;
+
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.Problem.Kind;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.RestoreDrill;
+import io.pekkoraft.internal.core.common.values.ArchiveStatusValue;
+import io.pekkoraft.internal.core.common.values.BackupInfoValue;
+import io.pekkoraft.internal.core.common.values.RestoreDrillValue;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+
+/**
+ * Removes what only a request with the admin token may see from a status. That is each path and
+ * each text that may quote an exception, which may in turn quote a path or the application's data.
+ * Numbers, states, and names from the code or the configuration stay.
+ *
+ * @param isActive false if everything stays
+ */
+record StatusRedaction(boolean isActive) {
+  private static final String HIDDEN = "(needs the admin token)";
+  private static final String ADVICE =
+      "The details are in the node's log, and in the response to a request with the admin token.";
+
+  /** The kinds of problems whose texts may quote something, and the texts that replace them. */
+  private static final Map<Kind, String> QUOTING =
+      Map.ofEntries(
+          Map.entry(Kind.PEER_FAILED, "has failed"),
+          Map.entry(Kind.DATA_LOST, "has lost data"),
+          Map.entry(Kind.APPLY_FAILING, "can't apply an entry"),
+          Map.entry(Kind.SNAPSHOT_FAILED, "could not take or install a snapshot"),
+          Map.entry(Kind.NOTIFICATION_LOST, "has lost a notification"),
+          Map.entry(
+              Kind.STATE_NOT_SERIALIZABLE,
+              "can't take snapshots, because its state does not survive serialization"),
+          Map.entry(Kind.TIMER_FAILED, "reports that the command of a timer has failed"),
+          Map.entry(Kind.LEADER_ACTOR_FAILING, "cannot run a leader's actor"),
+          Map.entry(Kind.DATA_DAMAGED, "A node has damaged data."),
+          Map.entry(Kind.FILES_OUTVOTED, "A node keeps outvoted files."),
+          Map.entry(Kind.ARCHIVE, "The archive has a problem."),
+          Map.entry(Kind.ARCHIVE_REFUSED, "The cluster refuses to write to its archive."),
+          Map.entry(Kind.UNKNOWN, "A newer node reports a problem."));
+
+  /** The texts of these kinds are written for the health checks, and say what a node waits for. */
+  private static final Set<Kind> QUOTING_IN_ADVICE = Set.of(Kind.NOT_STARTED, Kind.NOT_READY);
+
+  static StatusRedaction of(HttpRequest request) {
+    return new StatusRedaction(AdminGuard.refusalToRead(request).isPresent());
+  }
+
+  String text(String text) {
+    return isActive ? HIDDEN : text;
+  }
+
+  Problem problem(Problem it) {
+    var quotesInAdvice = QUOTING_IN_ADVICE.contains(it.kind()) && it.advice().isPresent();
+    if (!isActive || !QUOTING.containsKey(it.kind()) && !quotesInAdvice) {
+      return it;
+    }
+    var text = QUOTING.getOrDefault(it.kind(), it.text());
+    return new Problem(it.kind(), it.nodes(), it.groups(), it.peer(), text, Optional.of(ADVICE));
+  }
+
+  Explanation explanation(Explanation it) {
+    return new Explanation(it.group(), it.peer(), it.status(), problems(it.problems()));
+  }
+
+  ClusterStatus status(ClusterStatus it) {
+    return new ClusterStatus(
+        it.time(),
+        it.self(),
+        it.nodes().stream().map(this::node).toList(),
+        it.groups().stream().map(this::group).toList(),
+        it.moves(),
+        it.paused(),
+        it.traffic(),
+        it.readers(),
+        it.lastBackup().map(this::backup),
+        it.archive().map(this::archive),
+        problems(it.problems()));
+  }
+
+  private ClusterStatus.Node node(ClusterStatus.Node it) {
+    return new ClusterStatus.Node(
+        it.name(),
+        it.state(),
+        it.down(),
+        it.zone(),
+        it.replicas(),
+        it.leaders(),
+        it.whyNoReplica(),
+        it.disk().map(this::disk),
+        it.info());
+  }
+
+  private ClusterStatus.Disk disk(ClusterStatus.Disk it) {
+    return new ClusterStatus.Disk(
+        it.dataBytes(),
+        it.retainedBytes(),
+        it.freeBytes(),
+        it.totalBytes(),
+        it.full(),
+        texts(it.damage()),
+        texts(it.outvoted()));
+  }
+
+  private ClusterStatus.Group group(ClusterStatus.Group it) {
+    return new ClusterStatus.Group(
+        it.name(),
+        it.state(),
+        it.placed(),
+        it.wantedReplicas(),
+        it.replicas().stream().map(this::replica).toList(),
+        it.leaderProgressing());
+  }
+
+  private ClusterStatus.Replica replica(ClusterStatus.Replica it) {
+    return new ClusterStatus.Replica(
+        it.peer(), it.node(), it.leader(), it.problem().map(this::problem));
+  }
+
+  private BackupInfo backup(BackupInfo it) {
+    return new BackupInfoValue(
+        it.id(),
+        it.time(),
+        it.bytes(),
+        text(it.location()),
+        it.eventGroups(),
+        it.plainGroups(),
+        it.machineGroups());
+  }
+
+  private ArchiveStatus archive(ArchiveStatus it) {
+    return new ArchiveStatusValue(
+        text(it.location()),
+        it.newest(),
+        it.age(),
+        it.problem().map(this::text),
+        it.refused(),
+        it.lastDrill().map(this::drill),
+        texts(it.warnings()));
+  }
+
+  private RestoreDrill drill(RestoreDrill it) {
+    return new RestoreDrillValue(it.time(), it.failure().map(this::text));
+  }
+
+  private List<Problem> problems(List<Problem> all) {
+    return all.stream().map(this::problem).toList();
+  }
+
+  private List<String> texts(List<String> all) {
+    return all.stream().map(this::text).toList();
+  }
+}

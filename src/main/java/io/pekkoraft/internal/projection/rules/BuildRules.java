@@ -1,0 +1,164 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
+import io.pekkoraft.internal.projection.state.ProjectionState.Header;
+import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
+import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
+import io.pekkoraft.internal.projection.state.ProjectionState.Rebuild.Phase;
+import io.pekkoraft.internal.projection.state.SourcePositions;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.ProjectionIds;
+import io.pekkoraft.internal.store.SweepRequests.Swept;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import io.pekkoraft.internal.store.schema.Keys;
+import io.pekkoraft.internal.store.schema.KeysToDelete;
+import io.pekkoraft.internal.store.schema.MutationBuilder;
+import io.pekkoraft.internal.store.schema.RequestDecision;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+
+/**
+ * Begins and ends the generations of a projection. Its header names at most two, the served one and
+ * a higher one that a rebuild fills. So one put switches the readers, or hides any number of rows.
+ * The keys of all other generations are swept afterwards, batch by batch.
+ */
+final class BuildRules {
+  private static final BinaryOperator<byte[]> LOWER = BinaryOperator.minBy(Arrays::compareUnsigned);
+  private static final BinaryOperator<byte[]> HIGHER =
+      BinaryOperator.maxBy(Arrays::compareUnsigned);
+
+  private final String name;
+  private final Header header;
+  private final ReadHandle store;
+
+  /** Its value is the next key to delete, so that no batch passes the keys that are deleted. */
+  private final byte[] sweepMark;
+
+  BuildRules(String name, Header header, ReadHandle store) {
+    this.name = name;
+    this.header = header;
+    this.store = store;
+    this.sweepMark = new Keys(ProjectionIds.idOf(name)).sweepMark();
+  }
+
+  RequestDecision<Header> decide(ChangeRebuild request) {
+    return replaceHeader(after(request));
+  }
+
+  private Header after(ChangeRebuild request) {
+    var buildNumber = request.buildNumber();
+    var isNext = header.exists() && buildNumber == header.nextBuildNumber();
+    var rebuild = header.ofRebuild().filter(it -> it.buildNumber() == buildNumber);
+    var isCurrent = rebuild.isPresent() && request.thaws() == header.rebuild().thaws();
+    var switched = rebuild.map(it -> it.withRebuild(buildNumber, Phase.NONE)).orElse(header);
+    return switch (request.step()) {
+      case BEGIN -> isNext ? header.withRebuild(buildNumber, Phase.FILLING) : header;
+      case FREEZE ->
+          isNext || isCurrent ? header.withRebuild(buildNumber, Phase.SWITCHING) : header;
+      case SWITCH -> isCurrent && header.isFrozen() ? switched : header;
+      case THAW -> isCurrent && header.isFrozen() ? header.thawed() : header;
+      case FINISH -> switched;
+      case CANCEL -> rebuild.isPresent() ? header.withRebuild(buildNumber, Phase.NONE) : header;
+    };
+  }
+
+  RequestDecision<Done> clear(Clear request) {
+    if (request.buildNumber() != header.buildNumber()) {
+      return change -> Done.done();
+    }
+    var replacement =
+        replaceHeader(
+            request.drops()
+                ? new Header(header.nextBuildNumber(), Origin.NONE, Pause.NEVER)
+                : new Header(header.nextBuildNumber(), Origin.REBUILT, header.pause()));
+    return change -> {
+      replacement.applyTo(change);
+      return Done.done();
+    };
+  }
+
+  private RequestDecision<Header> replaceHeader(Header next) {
+    var ended =
+        live(header)
+            .filter(buildNumber -> live(next).noneMatch(buildNumber::equals))
+            .map(buildNumber -> new ProjectionKeys(name, buildNumber))
+            .toList();
+    var sweepFrom =
+        Stream.concat(store.get(sweepMark).stream(), ended.stream().map(keys -> keys.prefix))
+            .reduce(LOWER);
+    var formerSources = formerSourcesOf(next);
+    return change -> {
+      if (!next.equals(header)) {
+        change.put(ProjectionKeys.header(name), ProjectionRecords.encode(next));
+      }
+      if (!formerSources.isEmpty()) {
+        var key = new ProjectionKeys(name, next.buildNumber()).formerSources();
+        change.put(key, ProjectionRecords.encodeFeeds(formerSources));
+      }
+      if (!ended.isEmpty()) {
+        // The deadline of an erasure counts from the first deleted key.
+        ended.forEach(keys -> change.delete(keys.view()));
+        change.put(sweepMark, sweepFrom.orElseThrow());
+        change.followWith(MutationBuilder.FollowUp.SWEEP);
+      }
+      return next;
+    };
+  }
+
+  /** Without them, nothing would tell that the instance for a tag has not started again. */
+  private List<Feed> formerSourcesOf(Header next) {
+    if (!next.exists() || next.buildNumber() == header.buildNumber()) {
+      return List.of();
+    }
+    var before = StoredBuild.stateOf(name, store);
+    var hasStarted = before.in(next.buildNumber()).filter(it -> !SourcePositions.of(it).isEmpty());
+    return hasStarted.isPresent() ? List.of() : SourcePositions.sourcesOf(before);
+  }
+
+  private static Stream<Long> live(Header header) {
+    return Stream.concat(Stream.of(header), header.ofRebuild().stream()).map(Header::buildNumber);
+  }
+
+  /** Deletes the next keys below the served generation, and between it and that of a rebuild. */
+  RequestDecision<Swept> sweep() {
+    var garbage = new KeysToDelete();
+    var visited = new ArrayDeque<byte[]>();
+    BiPredicate<byte[], byte[]> collect =
+        (key, value) -> {
+          visited.add(key);
+          return garbage.offer(key, value.length, List.of());
+        };
+    long end = header.ofRebuild().map(Header::buildNumber).orElse(header.nextBuildNumber());
+    var mark = store.get(sweepMark).orElse(prefixOf(end));
+    scan(mark, prefixOf(header.buildNumber()), collect);
+    if (!garbage.hasMore()) {
+      scan(HIGHER.apply(mark, prefixOf(header.buildNumber() + 1)), prefixOf(end), collect);
+    }
+    return change -> {
+      garbage.deleteIn(change);
+      if (garbage.hasMore()) {
+        change.put(sweepMark, visited.getLast());
+        change.followWith(MutationBuilder.FollowUp.SWEEP);
+      } else {
+        change.delete(sweepMark);
+      }
+      return new Swept(!garbage.hasMore(), List.of());
+    };
+  }
+
+  private void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+    if (Arrays.compareUnsigned(from, to) < 0) {
+      store.scan(from, to, visitor);
+    }
+  }
+
+  private byte[] prefixOf(long buildNumber) {
+    return new ProjectionKeys(name, buildNumber).prefix;
+  }
+}

@@ -1,0 +1,250 @@
+package io.pekkoraft.internal.projection.rules;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.PageSource;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RangeRead;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Row;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Scan;
+import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.RowRange;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import io.pekkoraft.internal.store.schema.Blob;
+import io.pekkoraft.internal.store.schema.MissingData;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the rows of a view for one request. */
+final class ViewRowReader {
+  /** A page ends after the row that exceeds it. */
+  private static final int PAGE_BYTES = 128 << 10;
+
+  /** What a page without rows adds to a reply, and its scan to the work of a request. */
+  private static final int EMPTY_PAGE_BYTES = 128;
+
+  /** No text in UTF-8 has this byte. */
+  private static final Bytes END = Bytes.wrap(new byte[] {-1});
+
+  private final ProjectionKeys keys;
+  private final ReadHandle store;
+
+  /** Of all pages of the request. */
+  private int bytes;
+
+  /**
+   * The value of a row's key. It has the index keys, so that their entries can be removed.
+   *
+   * @param version of the view in the release that has written it
+   */
+  record Stored(long revision, Payload value, List<Bytes> indexKeys, int version) {
+    static Stored decode(byte[] value) {
+      var in = new RecordInput(value);
+      return new Stored(in.number(), in.payload(), in.list(RecordInput::bytes), in.integer());
+    }
+
+    /** A row without index entries, whose value does not matter. */
+    static Stored at(long revision) {
+      return new Stored(revision, new Payload(0, "", Bytes.EMPTY), List.of(), 0);
+    }
+
+    /** Shares no array with this one. */
+    Stored withoutValue() {
+      return new Stored(
+          revision,
+          Blob.withoutBytes(value),
+          indexKeys.stream().map(key -> Bytes.wrap(key.toArray())).toList(),
+          version);
+    }
+
+    byte[] encode() {
+      return new RecordOutput()
+          .number(revision)
+          .payload(value)
+          .list(indexKeys, RecordOutput::bytes)
+          .number(version)
+          .toArray();
+    }
+  }
+
+  ViewRowReader(ProjectionKeys keys, ReadHandle store) {
+    this.keys = keys;
+    this.store = store;
+  }
+
+  /** RocksDB's {@code multiGet} is slower for rows: it looks each absent key up twice. */
+  Optional<byte[]> lookUp(String key) {
+    return store.get(keys.row(key));
+  }
+
+  /** The position of the first row from a position on that is not excluded, or one behind all. */
+  Bytes firstFrom(Bytes position, Predicate<String> isExcluded) {
+    var first = new ArrayList<Bytes>();
+    store.scan(
+        keys.at(position, false),
+        keys.at(END, false),
+        (key, value) -> {
+          var found = keys.positionOf(key);
+          return isExcluded.test(new String(found, UTF_8)) || !first.add(Bytes.wrap(found));
+        });
+    return first.stream().findFirst().orElse(END);
+  }
+
+  RowPage read(List<String> rowKeys, PageSource source) {
+    var rows = new ArrayList<Row>();
+    for (var rest = rowKeys.iterator(); rest.hasNext() && bytes < PAGE_BYTES; ) {
+      var key = rest.next();
+      var row = lookUp(key).map(Stored::decode);
+      rows.add(counted(new Row(key, row.map(Stored::revision).orElse(0L), row.map(Stored::value))));
+    }
+    return new RowPage(source, rows.size(), rows, List.of(), Optional.empty());
+  }
+
+  /**
+   * @param sourceOf gets the name of a table
+   */
+  List<RowPage> scan(List<Scan> scans, Function<String, PageSource> sourceOf) {
+    var pages = new ArrayList<RowPage>();
+    for (var rest = scans.iterator(); rest.hasNext() && bytes < PAGE_BYTES; ) {
+      var page = new Page(rest.next());
+      var range = page.scan.range();
+      visit(range, page::add);
+      bytes += EMPTY_PAGE_BYTES;
+      pages.add(
+          new RowPage(
+              sourceOf.apply(range.table()), page.count, page.rows, page.positions, page.next));
+    }
+    return pages;
+  }
+
+  private final class Page {
+    final Scan scan;
+    final List<Row> rows = new ArrayList<>();
+    final List<Bytes> positions = new ArrayList<>();
+    long count;
+    Optional<Bytes> next = Optional.empty();
+
+    Page(Scan scan) {
+      this.scan = scan;
+    }
+
+    boolean add(Match match) {
+      if (count >= scan.limit() || bytes >= PAGE_BYTES) {
+        next = Optional.of(match.position);
+        return false;
+      }
+      count++;
+      if (scan.detail() != Detail.COUNT) {
+        var value = Optional.of(match.row().value()).filter(it -> scan.detail() == Detail.VALUES);
+        rows.add(counted(new Row(match.key(), match.row().revision(), value)));
+        positions.add(match.position);
+        bytes += match.position.size();
+      }
+      return true;
+    }
+  }
+
+  private Row counted(Row row) {
+    bytes += new RowChange(row.key(), row.value(), List.of()).bytes();
+    return row;
+  }
+
+  /**
+   * What a page has now. The rows are passed to {@code onRow}.
+   *
+   * @return equal to {@code read} if the page has not changed
+   */
+  RangeRead readAgain(RangeRead read, Consumer<Stored> onRow) {
+    var revisions = new LongSummaryStatistics();
+    visit(
+        read.range(),
+        match -> {
+          if (read.end()
+              .filter(end -> read.range().compare(match.position, end) >= 0)
+              .isPresent()) {
+            return false;
+          }
+          revisions.accept(match.row().revision());
+          onRow.accept(match.row());
+          return revisions.getCount() <= read.count();
+        });
+    var newest = Math.max(0, revisions.getMax());
+    return new RangeRead(read.range(), read.end(), revisions.getCount(), newest);
+  }
+
+  List<RowChange> sample(String table, boolean isFromEnd) {
+    var sample = new ArrayList<RowChange>();
+    visit(
+        RowRange.of(table, isFromEnd),
+        match -> {
+          var row =
+              new RowChange(match.key(), Optional.of(match.row().value()), match.row().indexKeys());
+          sample.add(row);
+          bytes += row.bytes();
+          return bytes < PAGE_BYTES;
+        });
+    return sample;
+  }
+
+  /** Visits each row of a range once, in the range's direction. */
+  private void visit(RowRange range, Predicate<Match> visitor) {
+    var isInIndex = range.index().isPresent();
+    var mayRepeatRows = RowKeys.hasSeveralValues(range.index());
+    var from = keys.at(range.lower(), isInIndex);
+    var to = keys.at(range.upper(), isInIndex);
+    if (Arrays.compareUnsigned(from, to) < 0) {
+      store.scanChanging(
+          from,
+          to,
+          range.isDescending(),
+          (key, value) -> {
+            var match = new Match(Bytes.wrap(keys.positionOf(key)), value, isInIndex);
+            return mayRepeatRows
+                    && !range.isFirstEntry(match.position, match.key(), match.row().indexKeys())
+                || visitor.test(match);
+          });
+    }
+  }
+
+  /** A row that a scan has found. A count needs neither its key nor its value, so both wait. */
+  private final class Match {
+    final Bytes position;
+    private final byte[] value;
+    private final boolean isInIndex;
+    private @Nullable Stored row;
+
+    Match(Bytes position, byte[] value, boolean isInIndex) {
+      this.position = position;
+      this.value = value;
+      this.isInIndex = isInIndex;
+    }
+
+    String key() {
+      return new String(isInIndex ? value : position.array(), UTF_8);
+    }
+
+    Stored row() {
+      if (row == null) {
+        row = Stored.decode(isInIndex ? lookUp(key()).orElseThrow(this::missing) : value);
+      }
+      return row;
+    }
+
+    private RuntimeException missing() {
+      return MissingData.of("A row of view " + ProjectionKeys.nameOf(keys.prefix));
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package io.pekkoraft.internal.store.plugin;
+
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.settings.IncludedConfigs;
+import io.pekkoraft.internal.core.common.settings.TestPlugins;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import io.pekkoraft.internal.core.group.EntityTraffic;
+import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import io.pekkoraft.internal.store.reader.ActorHost;
+import io.pekkoraft.internal.store.reader.FeedReader;
+import io.pekkoraft.internal.store.reader.NodeReaders;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.jspecify.annotations.Nullable;
+
+/** What the plugins of one actor system share. Thread-safe. */
+public final class PluginServices implements Extension {
+  private static final ExtensionKey<PluginServices> ID = new ExtensionKey<>(PluginServices::new);
+
+  private static final int MIN_READER_BYTES = 1 << 20;
+
+  final ActorSystem<?> system;
+  final Duration timeout;
+  final PluginSections sections;
+  final PayloadCodec codec;
+  final EntityTraffic traffic;
+  final Executor serializers;
+  final SequenceGaps gaps = new SequenceGaps();
+  final SeenRepairs repairs = new SeenRepairs();
+  final RecoveryPrefetch prefetch;
+  private final long readerBytes;
+  private volatile @Nullable NodeReaders readers;
+  private volatile @Nullable EventClient client;
+
+  private PluginServices(ActorSystem<?> system) {
+    if (IncludedConfigs.isWithoutJournal(system.settings().config())) {
+      throw new IllegalStateException(IncludedConfigs.NO_JOURNAL);
+    }
+    this.system = system;
+    this.timeout = system.settings().config().getDuration("pekko-raft.persistence.timeout");
+    if (timeout.isNegative() || timeout.isZero()) {
+      throw new IllegalArgumentException(
+          "pekko-raft.persistence.timeout must be positive, but is "
+              + SettingsReader.text(timeout)
+              + ".");
+    }
+    ReliableDeliveryCheck.run(system.settings().config(), timeout);
+    this.readerBytes =
+        Math.max(MIN_READER_BYTES, MemoryBudget.get(system).bytesFor(MemoryBudget.Share.QUERIES));
+    this.prefetch =
+        new RecoveryPrefetch(MemoryBudget.get(system).bytesFor(MemoryBudget.Share.RECOVERIES));
+    this.sections = new PluginSections(system.settings().config());
+    this.codec = new PayloadCodec(system);
+    this.traffic = EntityTraffic.get(system);
+    this.serializers = RaftDispatchers.newEntityExecutor(system);
+  }
+
+  public static PluginServices get(ClassicActorSystemProvider system) {
+    return ID.apply(Adapter.toTyped(system.classicSystem()));
+  }
+
+  /** Does not start the plugins. */
+  public static List<FeedReader> runningReaders(ActorSystem<?> system) {
+    var started = system.hasExtension(ID) ? get(system).readers : null;
+    return started == null ? List.of() : started.running();
+  }
+
+  /** Called once, while the actor system starts. */
+  public void connect(EventClient client, long maxReaderBytes) {
+    var clock = clock();
+    var host = new ActorHost(system, "raft-readers", () -> clock.read().millis());
+    this.readers = new NodeReaders(client, host, timeout, Math.min(readerBytes, maxReaderBytes));
+    this.client = client;
+  }
+
+  ClusterClock clock() {
+    return ClusterClock.get(system);
+  }
+
+  NodeReaders readers() {
+    client(); // Throws unless connected.
+    return readers;
+  }
+
+  EventClient client() {
+    var connected = client;
+    if (connected == null && TestPlugins.areUsedBy(system)) {
+      throw new IllegalStateException(
+          "This actor system opens no event store, because it uses Pekko's plugins for tests."
+              + " Replace the other plugins and the read journal too, or replace none and include"
+              + " classpath(\"pekko-raft-test\").");
+    }
+
+    if (connected == null) {
+      throw new IllegalStateException(
+          "The event store has not started with this actor system. Include pekko-raft-persistence"
+              + " in its configuration, and set no library-extensions there:"
+              + " list your own in pekko.extensions or pekko.actor.typed.extensions.");
+    }
+    return connected;
+  }
+}

@@ -1,0 +1,188 @@
+package io.pekkoraft.internal.store.plugin.query;
+
+import io.pekkoraft.internal.core.common.util.CompletionStages;
+import io.pekkoraft.internal.core.common.util.ExceptionCauses;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Share;
+import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.IdSummary;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.SequenceRange;
+import io.pekkoraft.internal.store.client.IdListing;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import io.pekkoraft.internal.store.reader.FeedQuery;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.persistence.query.TimestampOffset;
+import org.apache.pekko.stream.javadsl.Source;
+
+/** Turns the feeds of a plugin's namespace into streams. The caller uses local names. */
+public record FeedSources(PluginStore store) {
+  private static final int IDS_PER_PAGE = 1000;
+  private static final int ASYNC_DESERIALIZATIONS = 4;
+
+  public static FeedSources of(PluginStore store) {
+    return new FeedSources(store);
+  }
+
+  public enum Mode {
+    CURRENT,
+    LIVE
+  }
+
+  /**
+   * One of the values of an entry.
+   *
+   * @param isPlaceToResume whether a query from its offset begins with the next value
+   */
+  public record Element<T>(Offset offset, Entry entry, T value, boolean isPlaceToResume) {
+    public String persistenceId() {
+      return Namespace.local(entry.persistenceId());
+    }
+  }
+
+  /**
+   * Reads a feed in the one order, after a {@link Sequence} or from a {@link TimestampOffset}.
+   *
+   * @param decode returns the values of an entry, the same ones each time
+   */
+  public <T> Source<Element<T>, NotUsed> read(
+      Feed local, Offset start, Mode mode, Function<Entry, CompletionStage<List<T>>> decode) {
+    return read(List.of(local), start, mode, decode);
+  }
+
+  /**
+   * Reads several feeds as one.
+   *
+   * @param local see {@link FeedQuery#feeds}
+   */
+  <T> Source<Element<T>, NotUsed> read(
+      List<Feed> local, Offset start, Mode mode, Function<Entry, CompletionStage<List<T>>> decode) {
+    var feeds = local.stream().map(this::qualified).toList();
+    var entries = entries().from(feeds, start, mode == Mode.LIVE);
+    var after = FeedEntries.numberOf(start);
+    var query = FeedQuery.resuming(feeds, after, mode == Mode.LIVE);
+    var all = decoded(entries, decode, entry -> after);
+    if (!query.firstFeed().isBySlices()) {
+      return all.via(new QueryObserver.Notifier<>(query));
+    }
+    return Source.<Element<T>, NotUsed>fromMaterializer(
+            (materializer, attributes) ->
+                attributes
+                    .getAttribute(QueryObserver.class)
+                    .map(it -> Source.completionStage(it.sharesOf(feeds)))
+                    .map(own -> own.flatMapConcat(it -> ofShares(it, entries, after, mode, decode)))
+                    .orElse(all))
+        .mapMaterializedValue(unused -> NotUsed.getInstance())
+        .via(new QueryObserver.Notifier<>(query));
+  }
+
+  private Feed qualified(Feed local) {
+    return new Feed(
+        local.kind(), store.namespace().qualify(local.name()), local.minSlice(), local.maxSlice());
+  }
+
+  /** The query of a projection's instance, which reads nothing while it owns no slices. */
+  private <T> Source<Element<T>, NotUsed> ofShares(
+      List<Share> shares,
+      Source<Entry, NotUsed> entries,
+      long after,
+      Mode mode,
+      Function<Entry, CompletionStage<List<T>>> decode) {
+    if (shares.isEmpty()) {
+      return mode == Mode.LIVE ? Source.never() : Source.empty();
+    }
+    var own = new OwnSlices(shares);
+    return decoded(
+        entries.filter(own::includes), decode, entry -> Math.max(after, own.startOf(entry)));
+  }
+
+  /** An unreadable entry fails the stream only when its turn comes, after all entries before it. */
+  <T> Source<Element<T>, NotUsed> decoded(
+      Source<Entry, NotUsed> entries,
+      Function<Entry, CompletionStage<List<T>>> decode,
+      ToLongFunction<Entry> start) {
+    var results =
+        entries.map(
+            entry ->
+                decode
+                    .apply(entry)
+                    .handle(
+                        (values, failure) ->
+                            new UnreadableEntries.Decoded<Element<T>>(
+                                entry,
+                                failure == null
+                                    ? elements(entry, values, start.applyAsLong(entry))
+                                    : List.of(),
+                                ExceptionCauses.unwrapped(failure))));
+    if (store.hasAsyncSerializer()) { // Other streams need not read ahead.
+      // A failure stays inside its stage, because mapAsync would fail at once, and drop the earlier
+      // entries that are not ready yet.
+      results =
+          results.mapAsync(
+              ASYNC_DESERIALIZATIONS, result -> result.handle((value, failure) -> result));
+    }
+    return results
+        .map(CompletionStages::await)
+        .via(new UnreadableEntries<>(store.skipList()))
+        .mapConcat(elements -> elements);
+  }
+
+  /** The events of one persistence id. Both bounds are inclusive. */
+  Source<Entry, NotUsed> eventsOf(String localId, long from, long to, Mode mode) {
+    var persistenceId = store.namespace().qualify(localId);
+    var slice = Slices.sliceOf(persistenceId);
+    var feed = new Feed(Feed.Kind.EVENTS_BY_ID, persistenceId, slice, slice);
+    return Math.max(1, from) > to
+        ? Source.empty()
+        : entries().of(new FeedQuery(feed, new SequenceRange(from, to), 0, 0, mode == Mode.LIVE));
+  }
+
+  /** At most {@code limit} of the ids that pass the filter, in the order of {@link IdListing}. */
+  public Source<String, NotUsed> ids(
+      Predicate<IdSummary> filter, Optional<String> after, long limit) {
+    var namespace = store.namespace();
+    var listing = IdListing.of(store.client(), store.timeout(), namespace, "", filter);
+    var size = (int) Math.max(1, Math.min(limit, IDS_PER_PAGE));
+    return Source.unfoldAsync(
+            after.map(namespace::qualify),
+            last ->
+                listing
+                    .page(last, size)
+                    .thenApply(
+                        page ->
+                            page.stream()
+                                .reduce((earlier, later) -> later)
+                                .map(id -> Pair.create(Optional.of(id.persistenceId()), page))))
+        .mapConcat(page -> page)
+        .map(id -> Namespace.local(id.persistenceId()))
+        .take(limit);
+  }
+
+  FeedEntries entries() {
+    return new FeedEntries(store.readers(), store.client(), store.clock(), store.timeout());
+  }
+
+  /** Gives each value its offset, and leaves out those up to {@code start}. */
+  static <T> List<Element<T>> elements(Entry entry, List<T> values, long start) {
+    var elements = new ArrayList<Element<T>>(values.size());
+    for (var part = Offsets.partsUpTo(start, entry.offset()); part < values.size(); part++) {
+      var offset = Offsets.ofPart(entry.offset(), part, values.size());
+      var isExact =
+          offset == entry.offset() || Offsets.partsUpTo(offset, entry.offset()) == part + 1;
+      elements.add(new Element<>(Offset.sequence(offset), entry, values.get(part), isExact));
+    }
+    return elements;
+  }
+}

@@ -1,0 +1,168 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.EventRequest.SaveState;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.StateRecord;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.Done;
+
+/** Saves, loads and deletes the durable state of one persistence id. */
+final class DurableStateRules {
+  /** Of the tombstone that the deletion of a whole entity writes. */
+  static final long ADMIN_WRITE_ID = StateRecord.ADMIN_WRITE_ID;
+
+  private DurableStateRules() {}
+
+  /** The value of a state's key. A tombstone has no blob. */
+  record Stored(
+      long offset, long revision, long timestamp, long writeId, String tag, Optional<Blob> blob) {
+    static Stored decode(byte[] value) {
+      var in = new RecordInput(value);
+      return new Stored(
+          in.number(), in.number(), in.number(), in.number(), in.text(), in.optional(Blob::read));
+    }
+
+    byte[] encode() {
+      return new RecordOutput()
+          .number(offset)
+          .number(revision)
+          .number(timestamp)
+          .number(writeId)
+          .text(tag)
+          .optional(blob, Blob::write)
+          .toArray();
+    }
+
+    StateRecord load(ReadHandle handle) {
+      return new StateRecord(
+          revision, timestamp, writeId, blob.map(present -> present.load(handle)), tag);
+    }
+
+    private List<byte[]> indexKeys(String persistenceId) {
+      var byType =
+          Keys.indexEntry(FeedIndex.STATES_BY_TYPE, FeedIndex.typeOf(persistenceId), offset);
+      return tag.isEmpty()
+          ? List.of(byType)
+          : List.of(
+              byType,
+              Keys.indexEntry(FeedIndex.STATES_BY_TAG, FeedIndex.name(persistenceId, tag), offset));
+    }
+
+    boolean isIn(Feed feed, String persistenceId) {
+      var name =
+          feed.kind() == Feed.Kind.STATES_BY_TAG
+              ? FeedIndex.name(persistenceId, tag)
+              : FeedIndex.typeOf(persistenceId);
+      return feed.isOfStates()
+          && feed.name().equals(name)
+          && feed.contains(Slices.sliceOf(persistenceId));
+    }
+
+    /** The index keys and the pieces. */
+    List<byte[]> dependentKeys(String persistenceId) {
+      var keys = new ArrayList<>(indexKeys(persistenceId));
+      blob.ifPresent(present -> keys.addAll(present.pieceKeys()));
+      return keys;
+    }
+  }
+
+  /** Empty only if the id has never had a state. */
+  static Optional<Stored> read(String persistenceId, EntityHead head, ReadHandle handle) {
+    var stored = find(persistenceId, head, handle);
+    if (stored.map(Stored::revision).orElse(0L) != head.revision()) {
+      throw MissingData.state(persistenceId, head.revision());
+    }
+    return stored;
+  }
+
+  /** For a deletion, which must also succeed if the state is missing. */
+  static Optional<Stored> find(String persistenceId, EntityHead head, ReadHandle handle) {
+    return head.revision() == 0
+        ? Optional.empty()
+        : handle.get(new Keys(persistenceId).state()).map(Stored::decode);
+  }
+
+  static RequestDecision<Done> save(SaveState request, EntityHead head, ReadHandle handle) {
+    var persistenceId = request.persistenceId();
+    var state = request.state();
+    var old = read(persistenceId, head, handle);
+    // The repetition of a write whose reply was lost.
+    if (state.revision() == head.revision()
+        && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
+      return change -> Done.done();
+    }
+    if (state.revision() < 1
+        || !(old.isPresent() ? follows(state, old.get()) : mayBeFirst(state))) {
+      throw new SequenceConflict(
+          "Revision "
+              + state.revision()
+              + " of "
+              + persistenceId
+              + " was not stored, because it does not follow the stored revision "
+              + head.revision()
+              + ". Another writer uses the same persistence id, or revisions were deleted or"
+              + " lost.");
+    }
+    return change -> {
+      // A state has one entry in each index, which moves to the offset of its last change.
+      old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
+      put(request, old, change);
+      // A migration also copies the tombstone of an entity that no longer exists.
+      var isCopiedTombstone = state.payload().isEmpty() && request.importedOffset() != 0;
+      var next = isCopiedTombstone ? head : head.existing();
+      change.putHead(new Keys(persistenceId), next.withRevision(state.revision()));
+      return Done.done();
+    };
+  }
+
+  /**
+   * A state may also take over the revision of a deletion from the same actor system. Pekko 1.7
+   * reuses that revision if the next command was stashed: see {@code
+   * findings/pekko-durable-state-reuses-revision.sh}.
+   */
+  private static boolean follows(StateRecord state, Stored old) {
+    var replacesOwnDeletion =
+        old.blob().isEmpty()
+            && state.payload().isPresent()
+            && old.writeId() != ADMIN_WRITE_ID
+            && old.writeId() >> Integer.SIZE == state.writeId() >> Integer.SIZE;
+    return state.revision() == old.revision() + 1
+        || (state.revision() == old.revision() && replacesOwnDeletion);
+  }
+
+  private static boolean mayBeFirst(StateRecord state) {
+    return state.revision() == 1 || state.writeId() == StateRecord.MIGRATION_WRITE_ID;
+  }
+
+  static SaveState tombstone(String persistenceId, long revision, long writeId) {
+    return new SaveState(
+        persistenceId, new StateRecord(revision, 0, writeId, Optional.empty(), ""));
+  }
+
+  /** A tombstone keeps the old tag, so that the readers of that tag learn of the deletion. */
+  static void put(SaveState request, Optional<Stored> old, MutationBuilder change) {
+    var persistenceId = request.persistenceId();
+    var state = request.state();
+    var blob = state.payload().map(payload -> change.putBlob(new Keys(persistenceId), payload));
+    var tag = blob.isPresent() ? state.tag() : old.map(Stored::tag).orElse(state.tag());
+    var stored =
+        new Stored(
+            request.offsetOf(change.nextOffset()),
+            state.revision(),
+            change.timestampFor(state.timestamp()),
+            state.writeId(),
+            tag,
+            blob);
+    change.put(new Keys(persistenceId).state(), stored.encode());
+    stored
+        .indexKeys(persistenceId)
+        .forEach(key -> change.put(key, FeedIndex.entry(persistenceId, state.revision())));
+  }
+}

@@ -1,0 +1,115 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.store.EntityInventory;
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.Feed.Kind;
+import io.pekkoraft.internal.store.SequenceRange;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Reads an {@link EntityInventory}. It accepts missing records, so that a damaged entity can be
+ * deleted.
+ */
+final class EntityInspection {
+  /** Limits the time for which a long history occupies a reader thread. */
+  private static final int MAX_EVENT_BYTES = 16 << 20;
+
+  private final String id;
+  private final Keys keys;
+  private final EntityHead head;
+  private final ReadHandle handle;
+  private final Map<Integer, Long> lastOffsets = new TreeMap<>();
+  private long eventBytes;
+  private long unreadTo;
+  private long expected;
+  private long lastGap;
+
+  EntityInspection(String persistenceId, EntityHead head, ReadHandle handle) {
+    this.id = persistenceId;
+    this.keys = new Keys(persistenceId);
+    this.head = head;
+    this.handle = handle;
+  }
+
+  /** The offsets tell two histories apart that have reached the same number after a reset. */
+  String version() {
+    var snapshot =
+        SnapshotRules.list(keys, head, 1, handle).stream()
+            .map(it -> "-" + it.sequenceNr() + "-" + it.timestamp())
+            .findFirst();
+    var since = Math.max(head.firstOffset(), RepairFence.repairedAt(keys, handle));
+    return since + "-" + head.highest() + "-" + head.revision() + snapshot.orElse("");
+  }
+
+  EntityInventory read(SequenceRange events) {
+    var from = Math.max(events.from(), head.deletedTo() + 1);
+    var to = Math.min(events.to(), head.highest());
+    if (from <= to) {
+      expected = to;
+      handle.scanBackward(keys.event(from), Keys.after(keys.event(to)), this::visit);
+    }
+    var times = new ArrayList<>(List.of(0L));
+    EventRules.find(keys, head.highest(), head, handle)
+        .ifPresent(it -> times.add(it.event().timestamp()));
+    var snapshots = SnapshotRules.list(keys, head, Integer.MAX_VALUE, handle);
+    snapshots.forEach(it -> times.add(it.timestamp()));
+    var stateOrTombstone = DurableStateRules.find(id, head, handle);
+    var state = stateOrTombstone.filter(it -> it.blob().isPresent());
+    state.ifPresent(it -> times.add(it.timestamp()));
+    stateOrTombstone.ifPresent(
+        it -> {
+          add(new FeedTopic(Kind.STATES_BY_TYPE, FeedIndex.typeOf(id)), it.offset());
+          add(new FeedTopic(Kind.STATES_BY_TAG, FeedIndex.name(id, it.tag())), it.offset());
+        });
+    return new EntityInventory(
+        head.summary(id),
+        version(),
+        head.erasedAt(),
+        firstEvent(),
+        snapshots,
+        state.isPresent(),
+        Collections.max(times),
+        ReplacementRules.lastOffset(keys, handle),
+        RepairFence.repairedAt(keys, handle),
+        lastOffsets,
+        unreadTo,
+        lastGap);
+  }
+
+  /** The head does not tell it: a migrated history may begin at any number. */
+  private long firstEvent() {
+    var found = new ArrayList<Long>();
+    if (head.deletedTo() < head.highest()) {
+      handle.scan(
+          keys.event(head.deletedTo() + 1),
+          Keys.after(keys.event(head.highest())),
+          (key, value) -> !found.add(Keys.numberOf(key)));
+    }
+    return found.isEmpty() ? head.highest() + 1 : found.get(0);
+  }
+
+  private boolean visit(byte[] key, byte[] value) {
+    if (Keys.numberOf(key) < expected) {
+      lastGap = Math.max(lastGap, expected);
+    }
+    expected = Keys.numberOf(key) - 1;
+    var stored = EventRules.Stored.decode(value);
+    eventBytes += key.length + value.length;
+    if (eventBytes > MAX_EVENT_BYTES) {
+      unreadTo = stored.offset();
+      return false;
+    }
+    FeedTopic.forEachOf(
+        new Append(id, Append.ANY, List.of(stored.event())), topic -> add(topic, stored.offset()));
+    return true;
+  }
+
+  private void add(FeedTopic topic, long offset) {
+    lastOffsets.merge(topic.hash(), offset, Math::max);
+  }
+}

@@ -1,0 +1,88 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.store.ImportRequests.ImportHead;
+import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.pekko.Done;
+
+/**
+ * Lets a store continue the history of another. That history lies in the {@linkplain OffsetGaps
+ * gap} before this store's first write, and has no {@link TimeMark}s. So each slice records where
+ * it ends: up to there, queries may resume outside its gaps, and find entries by their timestamps.
+ */
+final class HistoryImport {
+  private HistoryImport() {}
+
+  /** The offsets up to the result were assigned by another journal or store. */
+  static long lastOffset(ReadHandle handle, int slice) {
+    return handle
+        .get(Keys.lastImportedOffset(slice))
+        .map(value -> new RecordInput(value).number())
+        .orElse(Offsets.IMPORT_LIMIT - 1);
+  }
+
+  /** The first gaps of the imported history that end at or above an offset. */
+  static List<OffsetRange> gaps(ReadHandle handle, int slice, long from, int limit) {
+    var gaps = new ArrayList<OffsetRange>();
+    var record = handle.get(Keys.lastImportedOffset(slice)).map(RecordInput::new);
+    if (record.isPresent()) {
+      var last = record.get().number();
+      var gapSet = (int) record.get().number();
+      handle.scan(
+          Keys.importedGap(slice, gapSet, from),
+          Keys.importedGap(slice, gapSet, last + 1),
+          (key, value) -> {
+            gaps.add(new OffsetRange(new RecordInput(value).number(), Keys.numberOf(key)));
+            return gaps.size() < limit;
+          });
+    }
+    return gaps;
+  }
+
+  static RequestDecision<Done> decide(ImportSlice request) {
+    return change -> {
+      var last = Math.max(request.lastOffset(), Offsets.IMPORT_LIMIT - 1);
+      change.put(
+          Keys.lastImportedOffset(request.slice()),
+          new RecordOutput().number(last).number(request.gapSet()).toArray());
+      for (var gap : request.gaps()) {
+        change.put(
+            Keys.importedGap(request.slice(), request.gapSet(), gap.to()),
+            new RecordOutput().number(gap.after()).toArray());
+      }
+      var marks = Mutations.builder();
+      request.deletionMarks().forEach(mark -> DeletionMarks.put(mark, marks));
+      change.addAll(marks.build());
+      request.refusedOffsets().forEach(offset -> change.addAll(OffsetGaps.refusal(offset)));
+      return Done.done();
+    };
+  }
+
+  static RequestDecision<Done> decide(ImportHead request, EntityHead before) {
+    var id = request.persistenceId();
+    var to = request.deletedTo();
+    var head =
+        new EntityHead(
+            to, to, to, request.erasedAt(), request.firstOffset(), 0, request.exists(), false);
+    if (!before.equals(EntityHead.NONE) && !before.equals(head)) {
+      throw new SequenceConflict(id + " has data already, so its numbers can't be imported.");
+    }
+    return change -> {
+      change.putHead(new Keys(id), head);
+      if (head.firstOffset() != 0) {
+        change.put(
+            Keys.indexEntry(FeedIndex.IDS, FeedIndex.name(id, ""), head.firstOffset()),
+            FeedIndex.entry(id, to));
+      }
+      return Done.done();
+    };
+  }
+}

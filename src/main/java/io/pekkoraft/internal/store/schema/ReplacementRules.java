@@ -1,0 +1,86 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.store.EventRequest.ReplaceEvent;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.SnapshotCriteria;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import org.apache.pekko.Done;
+
+/**
+ * Replaces the payload of one event. Snapshots that include the event may need several batches, so
+ * they go first: no recovery then meets the new event together with a snapshot of the old one.
+ */
+final class ReplacementRules {
+  private ReplacementRules() {}
+
+  static RequestDecision<?> decide(ReplaceEvent request, EntityHead head, ReadHandle handle) {
+    var keys = new Keys(request.persistenceId());
+    var old =
+        EventRules.find(keys, request.sequenceNr(), head, handle)
+            .orElseThrow(() -> conflict(request, "it does not exist"));
+    var payload = old.load(handle).payload();
+    if (payload.equals(request.payload())) { // The reply to an earlier attempt was lost.
+      return change -> Done.done();
+    }
+    if (!payload.sha256().equals(request.expectedSha256())) {
+      throw conflict(request, "its payload has changed since it was read");
+    }
+    if (RepairFence.isOutdated(request, handle)) {
+      throw conflict(request, "its entity was repaired or reset after it was read");
+    }
+    var snapshots = new KeysToDelete();
+    if (request.dropsSnapshots()) {
+      SnapshotRules.collect(
+          keys, SnapshotCriteria.between(request.sequenceNr(), Long.MAX_VALUE), handle, snapshots);
+    }
+    if (!snapshots.isEmpty() && head.deletedTo() >= request.firstEvent()) {
+      throw conflict(request, "events were deleted meanwhile, so its snapshots may be needed");
+    }
+    if (!snapshots.isEmpty()
+        && request
+            .keptSnapshot()
+            .filter(it -> handle.get(keys.snapshot(it)).isEmpty())
+            .isPresent()) {
+      throw conflict(request, "the snapshot before it was deleted meanwhile");
+    }
+    return change -> {
+      if (snapshots.isEmpty()) {
+        replace(keys, old, request.payload(), change);
+      } else {
+        snapshots.deleteIn(change);
+        change.followWith(MutationBuilder.FollowUp.REPEAT);
+      }
+      return Done.done();
+    };
+  }
+
+  private static void replace(
+      Keys keys, EventRules.Stored old, Payload payload, MutationBuilder change) {
+    var key = keys.event(old.event().sequenceNr());
+    change.delete(key); // Only a deletion leads to an erasure.
+    old.blob().ifPresent(blob -> blob.pieceKeys().forEach(change::delete));
+    var event = old.event().withPayload(payload);
+    change.put(
+        key,
+        EventRules.Stored.of(old.offset(), event, old.skipped(), change.putBlob(keys, payload))
+            .encode());
+    change.put(keys.replacementMark(), new RecordOutput().number(change.nextOffset()).toArray());
+    RepairFence.raise(keys, change);
+  }
+
+  /**
+   * The offset of the id's last replacement, or 0. It outlasts the entity and a reset of its
+   * numbers, because the archive does too.
+   */
+  static long lastOffset(Keys keys, ReadHandle handle) {
+    return handle.get(keys.replacementMark()).map(it -> new RecordInput(it).number()).orElse(0L);
+  }
+
+  private static SequenceConflict conflict(ReplaceEvent request, String reason) {
+    return new SequenceConflict(
+        "Event " + request.sequenceNr() + " was not replaced: " + reason + ". Read it again.");
+  }
+}

@@ -1,0 +1,109 @@
+package io.pekkoraft.tool.demo;
+
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
+import io.pekkoraft.tool.demo.SalesLedger.Audit;
+import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Records when the cluster takes each step of its recovery from the kill of a node. Times are
+ * milliseconds since 1970. Not thread-safe.
+ */
+final class FailoverTimeline {
+  private final ObservedNode killed;
+  private final long killedAt;
+  private final Map<Step, Long> steps = new EnumMap<>(Step.class);
+  private final Map<String, String> movedShards = new TreeMap<>();
+  private Optional<Leader> leader = Optional.empty();
+  private Optional<Audit> audit = Optional.empty();
+
+  enum Step {
+    /** The group has a quorum and a leader. */
+    LEADER,
+    /** Pekko Cluster has removed the killed member. */
+    REMOVED,
+    /** All shards of the killed node run again. */
+    SHARDS,
+    /** Each show has sold a seat again. */
+    SELLING,
+    /** The journal was compared with the confirmed sales. */
+    AUDITED
+  }
+
+  /**
+   * @param elected false if the node has led since before the kill
+   */
+  record Leader(String id, long term, boolean elected) {}
+
+  /**
+   * @param killed the node as it was before the kill
+   * @param steps the milliseconds from the kill to each completed step
+   * @param movedShards the new node of each shard that runs again
+   */
+  record Report(
+      ObservedNode killed,
+      long killedAt,
+      Map<String, Long> steps,
+      Optional<Leader> leader,
+      Map<String, String> movedShards,
+      Optional<Audit> audit) {}
+
+  FailoverTimeline(ObservedNode killed, long killedAt) {
+    this.killed = killed;
+    this.killedAt = killedAt;
+  }
+
+  long killedAt() {
+    return killedAt;
+  }
+
+  boolean hasReached(Step step) {
+    return steps.containsKey(step);
+  }
+
+  void reach(Step step, long time) {
+    steps.putIfAbsent(step, Math.max(0, time - killedAt));
+  }
+
+  void observe(List<ObservedNode> nodes, long now) {
+    var running = nodes.stream().filter(node -> node.state() == Phase.UP).toList();
+    // A leader that has lost its quorum keeps its role for an election timeout.
+    if (leader.isEmpty() && running.size() > nodes.size() / 2) {
+      running.stream().filter(ObservedNode::leads).findFirst().ifPresent(this::onLeader);
+    }
+    var lost = killed.shards().stream().map(NodeObserver.Shard::id).toList();
+    for (var node : running) {
+      for (var shard : node.shards()) {
+        if (lost.contains(shard.id())) {
+          movedShards.putIfAbsent(shard.id(), node.id());
+        }
+      }
+    }
+    if (movedShards.size() == lost.size()) {
+      reach(Step.SHARDS, now);
+    }
+  }
+
+  private void onLeader(ObservedNode node) {
+    var since = node.roles().get(node.roles().size() - 1).from();
+    leader = Optional.of(new Leader(node.id(), node.term(), since > killedAt));
+    reach(Step.LEADER, since);
+  }
+
+  void audited(Audit result, long now) {
+    audit = Optional.of(result);
+    reach(Step.AUDITED, now);
+  }
+
+  Report report() {
+    var millisByName = new LinkedHashMap<String, Long>();
+    steps.forEach((step, millis) -> millisByName.put(AdminJson.word(step), millis));
+    return new Report(killed, killedAt, millisByName, leader, Map.copyOf(movedShards), audit);
+  }
+}

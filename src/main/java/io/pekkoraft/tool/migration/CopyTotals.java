@@ -1,0 +1,25 @@
+package io.pekkoraft.tool.migration;
+
+import java.util.Locale;
+
+/** What a copy holds. */
+public record CopyTotals(long ids, long events, long snapshots, long states) {
+  CopyTotals plus(Fingerprint id) {
+    return new CopyTotals(
+        ids + 1,
+        events + id.events().count(),
+        snapshots + id.snapshots().count(),
+        states + id.state().count());
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        Locale.ROOT,
+        "Persistence ids: %d, events: %d, snapshots: %d, durable states: %d.",
+        ids,
+        events,
+        snapshots,
+        states);
+  }
+}
