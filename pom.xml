@@ -181,7 +181,7 @@
       <optional>true</optional>
     </dependency>
 
-    <!-- Dependencies of optional features. Applications add them: see docs/guide/dependencies.md. -->
+    <!-- Dependencies of optional features. Applications add them: see docs/reference/dependencies.md. -->
     <dependency>
       <!-- For the replicated journal. -->
       <groupId>org.rocksdb</groupId>

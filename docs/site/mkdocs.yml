@@ -53,40 +53,40 @@ markdown_extensions:
 nav:
   - Home: README.md
   - Tutorials:
-      - A service on three nodes: docs/guide/tutorial.md
-      - Your first state machine: docs/guide/getting-started.md
-      - A state machine on three nodes: docs/guide/several-nodes.md
-      - Scala and sbt: docs/guide/scala.md
-      - Try the demos: docs/guide/demos.md
+      - A service on three nodes: docs/journal/tutorial.md
+      - Your first state machine: docs/raft/getting-started.md
+      - A state machine on three nodes: docs/raft/several-nodes.md
+      - Scala and sbt: docs/journal/scala.md
+      - Try the demos: docs/demos.md
       - The sample shop: samples/README.md
   - How-to guides:
       - Use the journal:
-          - Switch an application: docs/guide/persistence.md
-          - Add a view: docs/guide/views.md
-          - Translate SQL tables: docs/guide/tables.md
-          - Run a projection: docs/guide/projections.md
-          - Read from Kafka: docs/guide/kafka.md
-          - Run a batch job: docs/guide/jobs.md
-          - Write tests: docs/guide/testing.md
-          - Drive a peer with probes: docs/guide/probes.md
+          - Switch an application: docs/journal/persistence.md
+          - Add a view: docs/journal/views.md
+          - Translate SQL tables: docs/journal/tables.md
+          - Run a projection: docs/journal/projections.md
+          - Read from Kafka: docs/journal/kafka.md
+          - Run a batch job: docs/journal/jobs.md
+          - Write tests: docs/raft/testing.md
+          - Drive a peer with probes: docs/raft/probes.md
       - Move your data:
-          - Migrate from PostgreSQL: docs/guide/migration.md
-          - Migrate from MySQL: docs/guide/from-mysql.md
-          - Migrate from Cassandra: docs/guide/from-cassandra.md
-          - Migrate from Akka: docs/guide/from-akka.md
-          - Roll back a migration: docs/guide/way-back.md
-          - Export data: docs/guide/export.md
-          - Import data: docs/guide/import.md
+          - Migrate from PostgreSQL: docs/journal/migration.md
+          - Migrate from MySQL: docs/journal/from-mysql.md
+          - Migrate from Cassandra: docs/journal/from-cassandra.md
+          - Migrate from Akka: docs/journal/from-akka.md
+          - Roll back a migration: docs/journal/migration-rollback.md
+          - Export data: docs/journal/export.md
+          - Import data: docs/journal/import.md
       - Replicate a state machine:
-          - Write a state machine: docs/guide/state-machines.md
-          - Time and timers: docs/guide/time-and-timers.md
-          - Publish and subscribe: docs/guide/notifications.md
-          - Run an actor on the leader: docs/guide/leader-actor.md
-          - Run it on the cluster: docs/guide/on-the-cluster.md
-          - Retry commands safely: docs/guide/clients-and-sessions.md
-          - Use locks and leases: docs/guide/locks.md
-          - Add and remove peers: docs/guide/membership.md
-          - Store log and snapshots: docs/guide/snapshots-and-storage.md
+          - Write a state machine: docs/raft/state-machines.md
+          - Time and timers: docs/raft/time-and-timers.md
+          - Publish and subscribe: docs/raft/notifications.md
+          - Run an actor on the leader: docs/raft/leader-actor.md
+          - Run it on the cluster: docs/raft/on-the-cluster.md
+          - Retry commands safely: docs/raft/clients-and-sessions.md
+          - Use locks and leases: docs/raft/locks.md
+          - Add and remove peers: docs/raft/membership.md
+          - Store log and snapshots: docs/raft/snapshots-and-storage.md
       - Go to production:
           - Production checklist: docs/operations/checklist.md
           - Deploy: docs/operations/deployment.md
@@ -99,33 +99,33 @@ nav:
           - Point-in-time recovery: docs/operations/restore.md
           - Disaster recovery: docs/operations/disaster-recovery.md
           - Replace a disk or a node: docs/operations/nodes.md
-          - Grow beyond one disk: docs/operations/growing.md
+          - Grow beyond one disk: docs/journal/growing.md
           - Upgrade: docs/operations/upgrades.md
-          - Evolve a schema: docs/operations/schema-evolution.md
-          - Manage projections: docs/operations/projections.md
-          - Skip an event: docs/operations/skipped-events.md
-          - Look at stored data: docs/operations/stored-data.md
-          - Repair stored data: docs/operations/repair.md
-          - Erase a customer (GDPR): docs/operations/erasure.md
+          - Evolve a schema: docs/journal/schema-evolution.md
+          - Manage projections: docs/journal/managing-projections.md
+          - Skip an event: docs/journal/skipped-events.md
+          - Look at stored data: docs/journal/stored-data.md
+          - Repair stored data: docs/journal/repair.md
+          - Erase a customer (GDPR): docs/journal/erasure.md
       - Runbooks:
           - The cluster (start here): docs/operations/failures.md
           - Disks and damaged data: docs/operations/disks.md
           - Archive and backups: docs/operations/archive-failures.md
           - A lost quorum: docs/operations/lost-quorum.md
-          - Your own state machines: docs/operations/plain-groups.md
+          - Your own state machines: docs/raft/troubleshooting.md
   - Reference:
       - For applications:
-          - Dependencies: docs/guide/dependencies.md
-          - Configuration: docs/guide/configuration.md
-          - Pekko's settings and internals: docs/guide/pekko-internals.md
-          - Journal guarantees and limits: docs/guide/journal.md
-          - Persistence Query: docs/guide/queries.md
-          - Consistency and errors: docs/guide/consistency-and-errors.md
+          - Dependencies: docs/reference/dependencies.md
+          - Configuration: docs/reference/configuration.md
+          - Pekko's settings and internals: docs/reference/pekko-internals.md
+          - Journal guarantees and limits: docs/journal/guarantees.md
+          - Persistence Query: docs/journal/queries.md
+          - Consistency and errors: docs/raft/consistency-and-errors.md
           - Javadoc: api/index.html
       - For operators:
           - Command line: docs/operations/command-line.md
           - Metrics, problems and events: docs/operations/metrics.md
-          - Export format: docs/guide/export-format.md
+          - Export format: docs/journal/export-format.md
       - The project:
           - docs/glossary.md
           - docs/benchmarks.md
@@ -134,8 +134,8 @@ nav:
           - SECURITY.md
           - THIRD-PARTY.md
   - Explanation:
-      - docs/how-it-works.md
-      - Failover and split brain: docs/guide/downing.md
+      - docs/raft/how-it-works.md
+      - Failover and split brain: docs/operations/downing.md
       - docs/internals/architecture.md
       - docs/internals/transport.md
       - docs/internals/placement.md
@@ -143,36 +143,36 @@ nav:
       - Design decisions:
           - Overview: docs/internals/decisions.md
           - Event store: docs/internals/decisions/event-store.md
-          - Placement: docs/internals/decisions/placement.md
-          - Backup: docs/internals/decisions/backup.md
-          - Archive: docs/internals/decisions/archive.md
-          - Standby: docs/internals/decisions/standby.md
-          - Orderly stop: docs/internals/decisions/stop.md
-          - Export: docs/internals/decisions/export.md
-          - Import: docs/internals/decisions/import.md
-          - Regrouping: docs/internals/decisions/regrouping.md
-          - One order: docs/internals/decisions/order.md
+          - Placement: docs/internals/decisions/cluster.md
+          - Backup: docs/internals/decisions/recovery.md
+          - Archive: docs/internals/decisions/recovery.md
+          - Standby: docs/internals/decisions/recovery.md
+          - Orderly stop: docs/internals/decisions/recovery.md
+          - Export: docs/internals/decisions/migration.md
+          - Import: docs/internals/decisions/migration.md
+          - Regrouping: docs/internals/decisions/recovery.md
+          - One order: docs/internals/decisions/event-store.md
           - Views: docs/internals/decisions/views.md
-          - Time: docs/internals/decisions/time.md
-          - Downing: docs/internals/decisions/downing.md
-          - Erasure: docs/internals/decisions/erasure.md
-          - Deleting data: docs/internals/decisions/deletion.md
-          - The copy from Cassandra: docs/internals/decisions/cassandra.md
-          - Elections: docs/internals/decisions/elections.md
-          - Replication: docs/internals/decisions/replication.md
-          - Reads: docs/internals/decisions/reads.md
-          - Membership: docs/internals/decisions/membership.md
-          - Storage: docs/internals/decisions/storage.md
-          - Snapshots: docs/internals/decisions/snapshots.md
-          - Repair: docs/internals/decisions/repair.md
-          - Messages between nodes: docs/internals/decisions/nodes.md
-          - Large data and formats: docs/internals/decisions/transfer.md
-          - Configuration: docs/internals/decisions/configuration.md
-          - What is wrong: docs/internals/decisions/problems.md
+          - Time: docs/internals/decisions/cluster.md
+          - Downing: docs/internals/decisions/cluster.md
+          - Erasure: docs/internals/decisions/event-store.md
+          - Deleting data: docs/internals/decisions/event-store.md
+          - The copy from Cassandra: docs/internals/decisions/migration.md
+          - Elections: docs/internals/decisions/raft.md
+          - Replication: docs/internals/decisions/raft.md
+          - Reads: docs/internals/decisions/raft.md
+          - Membership: docs/internals/decisions/raft.md
+          - Storage: docs/internals/decisions/raft.md
+          - Snapshots: docs/internals/decisions/raft.md
+          - Repair: docs/internals/decisions/raft.md
+          - Messages between nodes: docs/internals/decisions/cluster.md
+          - Large data and formats: docs/internals/decisions/event-store.md
+          - Configuration: docs/internals/decisions/cluster.md
+          - What is wrong: docs/internals/decisions/cluster.md
           - State machines: docs/internals/decisions/state-machines.md
-          - Clients and sessions: docs/internals/decisions/clients.md
-          - Notifications: docs/internals/decisions/notifications.md
-          - Locks: docs/internals/decisions/locks.md
+          - Clients and sessions: docs/internals/decisions/raft.md
+          - Notifications: docs/internals/decisions/state-machines.md
+          - Locks: docs/internals/decisions/state-machines.md
   - Contributing:
       - Build and test: CONTRIBUTING.md
       - docs/internals/simulation.md

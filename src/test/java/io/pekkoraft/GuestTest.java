@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that the library changes an application's Pekko only as its documentation says. */
 class GuestTest {
   /** The page that lists the settings and internal classes of Pekko on which the library relies. */
-  static final Path PAGE = Path.of("docs/guide/pekko-internals.md");
+  static final Path PAGE = Path.of("docs/reference/pekko-internals.md");
 
   private static final Path RESOURCES = Path.of("src/main/resources");
   private static final Predicate<String> HAS_OUR_NAME =

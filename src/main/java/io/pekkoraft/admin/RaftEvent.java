@@ -270,7 +270,7 @@ public sealed interface RaftEvent {
           + " instead of "
           + ownGroup
           + "). Check the node addresses on all nodes. If they are correct, the group was founded"
-          + " twice: see \"Two groups have the same name\" in docs/operations/plain-groups.md";
+          + " twice: see \"Two groups have the same name\" in docs/raft/troubleshooting.md";
     }
 
     @Override

@@ -31,7 +31,7 @@ class BonusJobTest {
   @Test
   @DisplayName("a job reads the application's journal, writes through its entities, and leaves")
   void joinsAndLeaves(@TempDir Path directory) throws Exception {
-    var documented = GuideTest.codeBlocks(Path.of("docs", "guide", "jobs.md"), "hocon");
+    var documented = GuideTest.codeBlocks(Path.of("docs/journal/jobs.md"), "hocon");
     var settings = CLUSTER.formatted(FreePorts.next()) + documented.get(0);
     var accounts = List.of("a", "b", "c");
     try (var systems = new PersistenceSystems(directory)) {

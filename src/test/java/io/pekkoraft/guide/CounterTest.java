@@ -11,7 +11,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The example tests that docs/guide/testing.md quotes. */
+/** The example tests that docs/raft/testing.md quotes. */
 @Tag("simulated")
 class CounterTest {
   @Test

@@ -11,6 +11,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.Transfers;
+import io.pekkoraft.UserPages;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.guide.Counter.Add;
 import io.pekkoraft.guide.Counter.Get;
@@ -72,9 +73,14 @@ class GuideTest {
   }
 
   static Stream<Path> pages() throws IOException {
-    return Stream.concat(
-        Stream.of(Path.of("docs", "operations", "metrics.md")),
-        files(Path.of("docs", "guide")).stream());
+    // HowItWorksTest, EvolutionTest and ReadmeTest check the examples of these pages.
+    var checkedElsewhere =
+        List.of(
+            Path.of("docs/raft/how-it-works.md"),
+            Path.of("docs/journal/schema-evolution.md"),
+            Path.of("docs/raft/versions.md"),
+            Path.of("docs/journal/README.md"));
+    return UserPages.all().stream().filter(page -> !checkedElsewhere.contains(page));
   }
 
   static List<String> codeBlocks(Path page, String language) throws IOException {
@@ -116,23 +122,23 @@ class GuideTest {
 
   @ParameterizedTest
   @CsvSource({
-    "getting-started.md, Counter.java",
-    "several-nodes.md, CounterNode.java",
-    "state-machines.md, Accounts.java",
-    "testing.md, CounterProbeTest.java",
-    "views.md, Balances.java"
+    "raft/getting-started.md, Counter.java",
+    "raft/several-nodes.md, CounterNode.java",
+    "raft/state-machines.md, Accounts.java",
+    "raft/testing.md, CounterProbeTest.java",
+    "journal/views.md, Balances.java"
   })
   @DisplayName("a file that the reader is to copy is printed in full, with its imports")
   void wholeFiles(String page, String file) throws IOException {
     var source = Files.readString(SOURCES.resolve(file));
-    assertThat(String.join("", codeBlocks(Path.of("docs", "guide", page), "java")))
+    assertThat(String.join("", codeBlocks(Path.of("docs", page), "java")))
         .containsIgnoringWhitespaces(source.substring(source.indexOf("import ")));
   }
 
   @Test
   @DisplayName("the programs and the settings in scala.md are those that stacks/run runs")
   void scalaCode() throws IOException {
-    var page = Path.of("docs", "guide", "scala.md");
+    var page = Path.of("docs/journal/scala.md");
     assertThat(codeBlocks(page, "scala"))
         .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Account.scala")))
         .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Customers.scala")));
@@ -170,7 +176,7 @@ class GuideTest {
   @DisplayName("the counter prints the sum that getting-started.md promises")
   void counter() throws Exception {
     awaitOutput("", () -> Counter.main(new String[0]), "The sum is 42");
-    assertThat(Files.readString(Path.of("docs/guide/getting-started.md")))
+    assertThat(Files.readString(Path.of("docs/raft/getting-started.md")))
         .contains("`The sum is 42`");
   }
 
@@ -179,8 +185,8 @@ class GuideTest {
   @DisplayName("the three nodes of several-nodes.md form a group, and a fourth one joins it")
   void nodes() throws Exception {
     var applicationConf =
-        codeBlocks(Path.of("docs", "guide", "several-nodes.md"), "hocon").get(0)
-            + codeBlocks(Path.of("docs", "guide", "membership.md"), "hocon").get(0);
+        codeBlocks(Path.of("docs/raft/several-nodes.md"), "hocon").get(0)
+            + codeBlocks(Path.of("docs/raft/membership.md"), "hocon").get(0);
     var nodes = new TreeMap<PeerId, Address>();
     for (var id : PeerId.setOf("n1", "n2", "n3")) {
       nodes.put(id, new Address("pekko", "shop", "127.0.0.1", FreePorts.next()));
@@ -258,7 +264,7 @@ class GuideTest {
   @DisplayName("the settings of a node in persistence.md are those that the sample runs with")
   void nodeSettings() throws IOException {
     var node = ConfigFactory.parseMap(Map.of("NODE", 1));
-    var documented = codeBlocks(Path.of("docs", "guide", "persistence.md"), "hocon").get(0);
+    var documented = codeBlocks(Path.of("docs/journal/persistence.md"), "hocon").get(0);
     var sample = Path.of("samples", "src", "main", "resources", "application.conf");
     assertThat(
             ConfigFactory.parseString(Files.readString(sample))
@@ -276,7 +282,7 @@ class GuideTest {
   @Test
   @DisplayName("the logback.xml of getting-started.md is valid and logs at INFO")
   void logback() throws Exception {
-    var page = Path.of("docs", "guide", "getting-started.md");
+    var page = Path.of("docs/raft/getting-started.md");
     var xml =
         codeBlocks(page, "xml").stream()
             .filter(block -> block.startsWith("<configuration>"))
@@ -294,7 +300,7 @@ class GuideTest {
   @Test
   @DisplayName("the settings for another journal are those that JournalPluginTest runs with")
   void otherJournal() throws IOException {
-    var page = Path.of("docs", "guide", "snapshots-and-storage.md");
+    var page = Path.of("docs/raft/snapshots-and-storage.md");
     var documented =
         codeBlocks(page, "hocon").stream()
             .filter(block -> block.startsWith("pekko-raft.wal"))

@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/how-it-works.md leads to code that exists. */
+/** Checks that docs/raft/how-it-works.md leads to code that exists. */
 class HowItWorksTest {
-  private static final Path PAGE = Path.of("docs/how-it-works.md");
+  private static final Path PAGE = Path.of("docs/raft/how-it-works.md");
   private static final Path TESTS = Path.of("src/test/java/io/pekkoraft");
 
   private static List<MatchResult> find(String regex, String text) {

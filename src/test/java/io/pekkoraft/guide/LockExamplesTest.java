@@ -49,7 +49,7 @@ class LockExamplesTest {
   @Test
   @DisplayName("jobs run one after the other with rising tokens, and the settings select the lease")
   void examples() throws Exception {
-    var settings = GuideTest.codeBlocks(Path.of("docs", "guide", "locks.md"), "hocon").get(0);
+    var settings = GuideTest.codeBlocks(Path.of("docs/raft/locks.md"), "hocon").get(0);
     var kit =
         ActorTestKit.create(
             ConfigFactory.parseString(settings)

@@ -25,10 +25,14 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
-/** Compiles each Java block of the README as a file, with nothing added, and runs it in a JVM. */
+/**
+ * Compiles each Java block of the README and of the journal's entrance page as a file, with nothing
+ * added, and runs it in a JVM.
+ */
 @Slow
 class ReadmeTest {
   private static final Path README = Path.of("README.md");
+  private static final Path JOURNAL_README = Path.of("docs/journal/README.md");
   private static final String CLASS_PATH = System.getProperty("java.class.path");
   private static final Pattern CLASS_NAME = Pattern.compile("class (\\w+)");
 
@@ -38,7 +42,9 @@ class ReadmeTest {
   @BeforeAll
   static void compile() throws IOException {
     var arguments = new ArrayList<>(List.of("-proc:none", "-cp", CLASS_PATH));
-    for (var block : GuideTest.codeBlocks(README, "java")) {
+    var blocks = new ArrayList<>(GuideTest.codeBlocks(README, "java"));
+    blocks.addAll(GuideTest.codeBlocks(JOURNAL_README, "java"));
+    for (var block : blocks) {
       var name = CLASS_NAME.matcher(block).results().findFirst();
       assertThat(name).as("the class of %s", block).isPresent();
       arguments.add(
@@ -62,8 +68,8 @@ class ReadmeTest {
   @FullTier
   @DisplayName("the seat's timer ends the reservation, also in a second run on the same data")
   void seat() throws Exception {
-    assertPromisedLine(run("Seat", ""), "Ada's reservation has expired");
-    assertPromisedLine(run("Seat", ""), "Ada's reservation has expired");
+    assertPromisedLine(README, run("Seat", ""), "Ada's reservation has expired");
+    assertPromisedLine(README, run("Seat", ""), "Ada's reservation has expired");
   }
 
   @Test
@@ -77,13 +83,14 @@ class ReadmeTest {
   @FullTier
   @DisplayName("with the printed settings, the shop finds its bestseller in the view")
   void shop() throws Exception {
-    var settings = GuideTest.codeBlocks(README, "hocon").get(0);
-    assertPromisedLine(run("Shop", settings), "Bestseller: tea, 7 units");
+    var settings = GuideTest.codeBlocks(JOURNAL_README, "hocon").get(0);
+    assertPromisedLine(JOURNAL_README, run("Shop", settings), "Bestseller: tea, 7 units");
   }
 
-  private static void assertPromisedLine(List<String> output, String line) throws IOException {
+  private static void assertPromisedLine(Path page, List<String> output, String line)
+      throws IOException {
     assertThat(output).contains(line);
-    assertThat(Files.readString(README)).contains("`" + line + "`");
+    assertThat(Files.readString(page)).contains("`" + line + "`");
   }
 
   /** Returns the lines that the program has printed. It must end by itself. */

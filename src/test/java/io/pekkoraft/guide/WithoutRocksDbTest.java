@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDB;
 
-/** What docs/guide/dependencies.md promises to an application without a usable RocksDB. */
+/** What docs/reference/dependencies.md promises to an application without a usable RocksDB. */
 @FullTier
 class WithoutRocksDbTest {
   @TempDir private Path directory;
@@ -55,8 +55,7 @@ class WithoutRocksDbTest {
   @ValueSource(strings = {"pekko-raft", "pekko-raft-persistence"})
   @DisplayName("with an include for the journal, the start fails early, and shows the lines to add")
   void journal(String include) throws IOException {
-    var documented =
-        GuideTest.codeBlocks(Path.of("docs", "guide", "dependencies.md"), "xml").get(1);
+    var documented = GuideTest.codeBlocks(Path.of("docs/reference/dependencies.md"), "xml").get(1);
 
     assertThatThrownBy(() -> startWith(include, List.of()))
         .isInstanceOf(IllegalStateException.class)

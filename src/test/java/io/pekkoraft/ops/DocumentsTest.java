@@ -3,6 +3,7 @@ package io.pekkoraft.ops;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.UserPages;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.ops.metrics.RaftMeter;
 import java.io.IOException;
@@ -20,8 +21,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the pages in docs/operations match the settings, files, metrics, alerts and events of
- * the code.
+ * Checks that the pages for users match the settings, files, metrics, alerts and events of the
+ * code.
  */
 class DocumentsTest {
   private static final Path PAGES = Path.of("docs/operations");
@@ -33,12 +34,6 @@ class DocumentsTest {
   private static final Pattern FILE =
       Pattern.compile("\\b(?:tools|ops|docs)/[A-Za-z0-9_./-]*[A-Za-z0-9]");
 
-  private static List<Path> pages() throws IOException {
-    try (var files = Files.list(PAGES)) {
-      return files.sorted().toList();
-    }
-  }
-
   private static Stream<String> matches(Pattern pattern, String text) {
     return pattern.matcher(text).results().map(MatchResult::group);
   }
@@ -48,10 +43,10 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("every setting that a page in docs/operations names exists")
+  @DisplayName("every setting that a page for users names exists")
   void settings() throws IOException {
     var config = ConfigFactory.load();
-    for (var page : pages()) {
+    for (var page : UserPages.all()) {
       assertThat(codeSpans(page))
           .filteredOn(name -> !METER.matcher(name).matches())
           .flatMap(name -> SETTING.matcher(name).results().map(found -> found.group(1)).toList())
@@ -61,9 +56,9 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("every file that a page in docs/operations names exists")
+  @DisplayName("every file that a page for users names exists")
   void files() throws IOException {
-    for (var page : pages()) {
+    for (var page : UserPages.all()) {
       assertThat(matches(FILE, Files.readString(page)))
           .describedAs(page.toString())
           .allSatisfy(name -> assertThat(Path.of(name)).exists());
@@ -87,8 +82,8 @@ class DocumentsTest {
     var pom = Files.readString(Path.of("pom.xml"));
     var repository = captures("<url>(.+)</url>", pom).findFirst().orElseThrow();
     var urls = new ArrayList<String>();
-    for (var page : pages()) {
-      var url = repository + "/blob/main/docs/operations/" + page.getFileName();
+    for (var page : UserPages.all()) {
+      var url = repository + "/blob/main/" + page;
       captures("(?m)^##+ (.+)$", Files.readString(page))
           .map(heading -> heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", ""))
           .forEach(heading -> urls.add(url + "#" + heading.replace(' ', '-')));
@@ -97,7 +92,7 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("every alert links to a section of a page in docs/operations")
+  @DisplayName("every alert links to a section of a page for users")
   void runbooks() throws IOException {
     var sections = sectionUrls();
     var alerts = Stream.of(Files.readString(AlertsTest.RULES).split("- alert: ")).skip(1);

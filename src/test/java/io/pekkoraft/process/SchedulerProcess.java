@@ -18,7 +18,7 @@ import scheduler.SchedulerNode;
 
 /**
  * One process of the sample {@link SchedulerNode}, and what it has logged. Its class path has only
- * the dependencies that docs/guide/dependencies.md names for a cluster with the console and
+ * the dependencies that docs/reference/dependencies.md names for a cluster with the console and
  * PCollections. In particular, it has no RocksDB.
  */
 class SchedulerProcess {

@@ -179,7 +179,7 @@ class ShopFailoverTest {
     cluster.region().poll(cluster::tokens, tokens -> tokens.getCount() > before);
   }
 
-  /** Steps 2 and 4 of {@code docs/operations/erasure.md}. */
+  /** Steps 2 and 4 of {@code docs/journal/erasure.md}. */
   private static void erase(Cluster cluster, String product) {
     assertThat(cluster.ctl("erase", "Product|" + product, "--yes", "--wait=120").exits(0).out())
         .contains("All nodes have erased");

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@link Evolution} with the examples of docs/operations/schema-evolution.md, in which
- * version 2 of an order adds the field {@code notes}.
+ * Tests {@link Evolution} with the examples of docs/journal/schema-evolution.md, in which version 2
+ * of an order adds the field {@code notes}.
  */
 class EvolutionTest {
   @TempDir private Path recorded;
@@ -242,14 +242,16 @@ class EvolutionTest {
 
   @Test
   @DisplayName(
-      "this test and Fees contain the Java examples of docs/operations/schema-evolution.md")
+      "this test and Fees contain the Java examples of the pages on schema evolution and versions")
   void document() throws Exception {
     var tests =
         Files.readString(Path.of("src/test/java/io/pekkoraft/testkit/EvolutionTest.java"))
             + Files.readString(Path.of("src/test/java/io/pekkoraft/guide/Fees.java"));
     var examples =
         Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
-            .matcher(Files.readString(Path.of("docs/operations/schema-evolution.md")))
+            .matcher(
+                Files.readString(Path.of("docs/journal/schema-evolution.md"))
+                    + Files.readString(Path.of("docs/raft/versions.md")))
             .results()
             .map(example -> normalizeWhitespace(example.group(1)).strip())
             .toList();

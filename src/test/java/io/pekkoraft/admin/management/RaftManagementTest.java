@@ -11,6 +11,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.guide.ConsoleExample;
 import io.pekkoraft.internal.core.common.values.BackupInfoValue;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -149,7 +150,7 @@ class RaftManagementTest {
     RaftStore.get(system).groups();
     var route =
         Directives.concat(
-            Directives.pathPrefix("ops", () -> RaftManagement.route(system)),
+            ConsoleExample.withConsole(system, Directives.reject()),
             Directives.complete("the application"));
     var binding = await(Http.get(system).newServerAt("127.0.0.1", 0).bind(route));
     var url = "http://127.0.0.1:" + binding.localAddress().getPort() + "/ops";

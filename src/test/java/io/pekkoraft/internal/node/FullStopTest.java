@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Follows "Stop all nodes" in docs/guide/persistence.md. */
+/** Follows "Stop all nodes" in docs/journal/persistence.md. */
 @LongRun
 class FullStopTest {
   private static final EntityTypeKey<String> KEY = EntityTypeKey.create(String.class, "Guest");

@@ -47,7 +47,7 @@ class CommandLineDocTest {
 
   private static List<Example> examples(String subcommand) throws IOException {
     var examples = new ArrayList<Example>();
-    var lines = Files.readAllLines(Path.of("docs", "operations", "command-line.md"));
+    var lines = Files.readAllLines(Path.of("docs/operations/command-line.md"));
     for (var i = 0; i < lines.size(); i++) {
       if (lines.get(i).startsWith(PROMPT + subcommand)) {
         var output =
@@ -123,8 +123,9 @@ class CommandLineDocTest {
       for (var file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
         var text = Files.readString(file).replaceAll("\\\\\n *", "");
         text = text.replace("$before", "2027-01-31T14:05:00Z"); // The tutorial's shell variable.
-        if (file.startsWith("docs/operations")) {
-          text = text.replace(PROMPT, "pekko-raft "); // The guide's prompts may begin a pipeline.
+        // Other tests run the commands of these two pages, which contain shell pipelines.
+        if (!file.endsWith("export.md") && !file.endsWith("import.md")) {
+          text = text.replace(PROMPT, "pekko-raft ");
         }
         COMMAND.matcher(text).results().map(found -> found.group(1).strip()).forEach(commands::add);
       }

@@ -161,7 +161,7 @@ class ExportCommandTest {
         new RowChange(TestRows.key("tea"), Optional.of(payload(new Total("tea", 7))), List.of());
     await(ask(TestRows.commit("sales", row)));
 
-    PageScripts.run(Path.of("docs/guide/export.md"), directory, this::tool);
+    PageScripts.run(Path.of("docs/journal/export.md"), directory, this::tool);
 
     var file = directory.resolve("shop.jsonl");
     assertThat(Files.getPosixFilePermissions(file))

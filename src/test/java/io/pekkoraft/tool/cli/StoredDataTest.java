@@ -198,7 +198,7 @@ class StoredDataTest {
     storeState("@page:profile-ann", first, json("Profile", "{'name':'Ann'}"));
 
     PageScripts.run(
-        Path.of("docs/operations/stored-data.md"),
+        Path.of("docs/journal/stored-data.md"),
         directory,
         words -> Shell.run(words, "-e", endpoint, "--timeout=60", "-n", "page"));
   }

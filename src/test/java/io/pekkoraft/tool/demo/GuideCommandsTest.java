@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the shell commands in docs/guide against a demo on a free port. Each command must exit with
- * 0. If a command has a comment that begins with an HTTP status, such as {@code # 409}, its
- * response must have that status. Any other response must have status 200.
+ * Runs the shell commands of the documentation against a demo on a free port. Each command must
+ * exit with 0. If a command has a comment that begins with an HTTP status, such as {@code # 409},
+ * its response must have that status. Any other response must have status 200.
  */
 @FullTier
 class GuideCommandsTest {
@@ -35,7 +35,7 @@ class GuideCommandsTest {
 
   /** The commands below a heading of a page, down to the next heading of the same level. */
   private static List<String> commands(String page, String heading) throws IOException {
-    var text = Files.readString(Path.of("docs", "guide", page));
+    var text = Files.readString(Path.of("docs", page));
     var section = text.substring(text.indexOf("\n## " + heading) + 1);
     var end = section.indexOf("\n## ");
     var commands =
@@ -124,7 +124,7 @@ class GuideCommandsTest {
     try (var demo = start(commands.remove(0))) {
       // The first election may take long on a busy machine.
       demo.http().putWithRetries("/kv/warm-up", "x");
-      commands.addAll(commands("membership.md", "Change the members"));
+      commands.addAll(commands("raft/membership.md", "Change the members"));
       runAndCheck(portOf(demo), commands);
     }
   }

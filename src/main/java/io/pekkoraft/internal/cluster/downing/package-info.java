@@ -1,5 +1,5 @@
 /**
  * Downing by a Raft quorum: connects the rules to the extension points of Pekko Cluster, the
- * placement and the transport. See docs/guide/downing.md.
+ * placement and the transport. See docs/operations/downing.md.
  */
 package io.pekkoraft.internal.cluster.downing;

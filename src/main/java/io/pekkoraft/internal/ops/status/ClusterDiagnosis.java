@@ -152,7 +152,7 @@ public final class ClusterDiagnosis {
               .withNodes(crowded)
               .withAdvice(
                   "Enlarge the disks, or move to a store with more groups: see"
-                      + " docs/operations/growing.md."));
+                      + " docs/journal/growing.md."));
     }
   }
 

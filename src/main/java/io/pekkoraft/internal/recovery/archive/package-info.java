@@ -2,7 +2,7 @@
  * Continuous archiving for point-in-time recovery, as in PostgreSQL or Litestream. One node, the
  * <em>archiver</em>, uploads a full <em>base backup</em> about once a week, and a <em>segment</em>
  * with the new writes every 5 s. A restore loads a base backup, and applies the segments after it
- * up to the chosen time. docs/internals/decisions/archive.md has a worked example and the reasons.
+ * up to the chosen time. docs/internals/decisions/recovery.md has a worked example and the reasons.
  *
  * <p>The event store consists of one or more Raft groups. Each commits its writes in numbered
  * <em>batches</em>, and each write has an <em>offset</em> in one order over all groups. A node

@@ -1,6 +1,6 @@
 /**
  * Full backups of a running cluster, and their restore as a new cluster. The archive uses both for
- * its base backups. docs/internals/decisions/backup.md has the reasons for the design.
+ * its base backups. docs/internals/decisions/recovery.md has the reasons for the design.
  *
  * <p>Read {@code BackupDirectory} first, for what is stored. To make a backup, {@code
  * ConsistentCut} fixes one instant of all groups, {@code BackupSource} reads their checkpoints,

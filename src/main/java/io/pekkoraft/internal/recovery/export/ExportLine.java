@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One line of an export. The names are a public format, and docs/guide/export-format.md gives their
- * meanings. Ids and tags are those that the application uses, without their namespace. Offsets are
- * strings, because jq would round such numbers; 0 stands for none.
+ * One line of an export. The names are a public format, and docs/journal/export-format.md gives
+ * their meanings. Ids and tags are those that the application uses, without their namespace.
+ * Offsets are strings, because jq would round such numbers; 0 stands for none.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({

@@ -242,7 +242,7 @@ public final class JdbcTables {
         Projections continue from their stored offsets.
         If the old application starts again later, it lacks the new events, and its projections skip its own.
         To let it fail instead, run: ALTER TABLE %s RENAME TO %s_migrated;
-        Note for a fallback (docs/guide/way-back.md): events end at offset %s, durable states at %s.\
+        Note for a fallback (docs/journal/migration-rollback.md): events end at offset %s, durable states at %s.\
         """;
     var last = lastOffsets();
     var plainName = firstTable().replaceAll(".*\\.|\\W", "");

@@ -30,7 +30,7 @@ class DowningConfigCheckTest {
   @Test
   @DisplayName("the lease that the guide on locks recommends causes no warning")
   void recommendedLease() throws IOException {
-    var guide = Files.readString(Path.of("docs", "guide", "locks.md"));
+    var guide = Files.readString(Path.of("docs/raft/locks.md"));
     var settings = guide.split("```hocon")[1].split("```")[0];
 
     assertThat(settings).contains("use-lease");

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the same operations against the replicated plugins and pekko-persistence-jdbc on PostgreSQL.
- * docs/guide/journal.md lists the differences. Longer: {@code -Ddifferential.steps=5000
+ * docs/journal/guarantees.md lists the differences. Longer: {@code -Ddifferential.steps=5000
  * -Dsim.seed=2}.
  */
 @FullTier

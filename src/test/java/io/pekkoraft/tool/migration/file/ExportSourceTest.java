@@ -596,7 +596,7 @@ class ExportSourceTest {
   @Test
   @DisplayName("the commands of the guide print what it shows, and a view is rebuilt after an edit")
   void guide() throws Exception {
-    var page = Path.of("docs/guide/import.md");
+    var page = Path.of("docs/journal/import.md");
     Files.write(
         directory.resolve("dump.json"),
         Files.readAllLines(page).stream().filter(it -> it.startsWith("{\"pid\"")).toList());

@@ -256,7 +256,7 @@ class JdbcMigrationTest {
       var raft = systems.start("data", PROJECTION);
       writeNotes(raft, "de");
       projectUpTo(raft, RaftReadJournal.Identifier(), "abcde");
-      var guide = Files.readString(Path.of("docs/guide/way-back.md"));
+      var guide = Files.readString(Path.of("docs/journal/migration-rollback.md"));
 
       postgres.execute(find("(ALTER TABLE .*;)", out));
       var recovery = run(old, "a", ScriptedActor::finish);

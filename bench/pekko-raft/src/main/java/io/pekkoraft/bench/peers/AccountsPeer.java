@@ -8,7 +8,7 @@ import io.pekkoraft.StateMachine;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
-/** Pekko Raft with the state machine of docs/guide/state-machines.md. A command is a deposit. */
+/** Pekko Raft with the state machine of docs/raft/state-machines.md. A command is a deposit. */
 public final class AccountsPeer extends PekkoRaftPeer {
   private final Keys keys = new Keys();
 

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * with the same message. {@link ReadBackComparison} decides whether two values are the same.
  */
 public final class RoundTrip {
-  private static final String GUIDE = " See docs/guide/state-machines.md#serialization";
+  private static final String GUIDE = " See docs/raft/state-machines.md#serialization";
 
   /** Exceptions of serializers may quote large parts of the data. */
   private static final int MAX_CAUSE_LENGTH = 600;

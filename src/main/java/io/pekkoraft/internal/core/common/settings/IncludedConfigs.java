@@ -11,7 +11,7 @@ public final class IncludedConfigs {
   /** The answer to any request for the journal on a node that is {@link #isWithoutJournal}. */
   public static final String NO_JOURNAL =
       "This cluster has no journal: its nodes include \"pekko-raft-cluster\", so it runs only"
-          + " machine groups. To add the journal, see docs/guide/on-the-cluster.md.";
+          + " machine groups. To add the journal, see docs/raft/on-the-cluster.md.";
 
   /** A setting that only {@code pekko-raft-cluster.conf} has. */
   private static final String CLUSTER_MARK = "pekko.actor.mailbox.raft-first-seed";

@@ -171,7 +171,7 @@ public final class OtherGroupDetector {
         + current.group()
         + " and expects this peer in it. This peer does not lead while that group sends it"
         + " messages. Restart its node with the data directory of that group, or see \"Two groups"
-        + " have the same name\" in docs/operations/plain-groups.md";
+        + " have the same name\" in docs/raft/troubleshooting.md";
   }
 
   private String describeOwnGroup() {

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
+import io.pekkoraft.UserPages;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -64,12 +64,8 @@ class SettingsInventoryTest {
   @DisplayName("a page for users or operators gives the full name of each setting")
   void documented() throws IOException {
     var pages = new StringBuilder();
-    for (var directory : List.of("docs/guide", "docs/operations")) {
-      try (var files = Files.list(Path.of(directory))) {
-        for (var file : files.filter(it -> it.toString().endsWith(".md")).toList()) {
-          pages.append(Files.readString(file));
-        }
-      }
+    for (var page : UserPages.all()) {
+      pages.append(Files.readString(page));
     }
     var named =
         Pattern.compile("pekko-raft(\\.[a-z-]+)+").matcher(pages).results().map(it -> it.group());
