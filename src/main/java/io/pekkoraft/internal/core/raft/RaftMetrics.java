@@ -6,14 +6,15 @@ import io.pekkoraft.admin.RaftEvent.ProposalsRefused;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Receives counts and durations of one peer, for a metrics library or for tracing. Each peer calls
- * its own instance from its actor, so the methods must not block. Durations are in nanoseconds.
- * Methods that are not overridden do nothing.
+ * Receives the counts and durations that one Raft peer measures, and passes them to a metrics or
+ * tracing library. Each peer calls its own instance from its actor, so the methods must not block.
+ * Durations are in nanoseconds. Methods that are not overridden do nothing.
  *
- * <p>{@code pekko-raft.monitoring.metrics} names the class of a {@link Factory}.
+ * <p>The setting {@code pekko-raft.monitoring.metrics} selects the {@link Factory} that creates the
+ * instances: either the built-in factory for Micrometer, or a factory given by its class name.
  */
 public interface RaftMetrics {
-  /** Ignores all measurements. */
+  /** An implementation that ignores all measurements. */
   RaftMetrics NONE = new RaftMetrics() {};
 
   /**
@@ -31,61 +32,78 @@ public interface RaftMetrics {
     RaftMetrics of(ActorSystem<?> system, String group, PeerId peer);
 
     /**
-     * Creates the metrics of an entity type, when this node first uses it.
+     * Creates the metrics for one type of persistent entity in the event store. Called when this
+     * node first uses the type.
      *
-     * @param type the name of the type; {@code (none)} for persistence ids without a type, and
-     *     {@code (other)} for all types after the first 100
+     * @param type the name of the entity type; {@code (none)} for persistence ids without a type,
+     *     and {@code (other)} for all types after the first 100
      */
     default EntityType ofEntityType(ActorSystem<?> system, String type) {
       return (nanos, hasFailed) -> {};
     }
   }
 
-  /** Receives the measurements of an entity type on the sending node, on any thread. */
+  /**
+   * Receives the measurements for the writes of one entity type, on the node that sends the writes.
+   * It may be called on any thread.
+   */
   interface EntityType {
     /**
-     * A write of events or of a durable state, has ended.
+     * Called when a write of events or of a durable state has completed, successfully or not.
      *
-     * @param nanos the time since it was sent
-     * @param hasFailed whether it was refused, has failed or has timed out
+     * @param nanos the time since the write was sent
+     * @param hasFailed true if the write was rejected, failed or timed out
      */
     void completed(long nanos, boolean hasFailed);
   }
 
-  /** A leader has appended a command or a session request of {@code bytes} bytes to its log. */
+  /**
+   * Called when this peer, as the leader, has appended a command or a session request of {@code
+   * bytes} bytes to its log.
+   */
   default void proposed(int bytes) {}
 
-  /** A leader has refused a command or a session request. */
+  /** Called when this peer, as the leader, has rejected a command or a session request. */
   default void refused(ProposalsRefused.Reason reason) {}
 
   /**
-   * A leader has applied a batch of entries.
+   * Called when this peer, as the leader, has applied a batch of entries.
    *
    * @param entries the number of entries in the batch
    * @param nanos the time since the leader began to replicate the batch
    */
   default void applied(int entries, long nanos) {}
 
-  /** This peer has appended entries to its log. They are not on disk yet. */
+  /** Called when this peer has appended entries to its log. The entries are not on disk yet. */
   default void appended(int entries, long bytes) {}
 
   /**
-   * A write to this peer's journal has become durable. The write took {@code nanos} nanoseconds.
+   * Called when a write to this peer's journal has become durable. The write took {@code nanos}
+   * nanoseconds.
    */
   default void written(long nanos) {}
 
-  /** This peer has answered a read. */
+  /** Called when this peer has answered a read. */
   default void read(ReadConsistency consistency) {}
 
-  /** This peer has answered a subscriber's poll with {@code count} notifications, 0 or more. */
+  /**
+   * Called when this peer has answered a subscriber's poll with {@code count} notifications. The
+   * count may be 0.
+   */
   default void notified(int count) {}
 
-  /** This peer no longer has the values that a subscriber has asked for. Another peer may. */
+  /**
+   * Called when this peer has rejected a subscriber's poll because it no longer has the requested
+   * values. Another peer may still have them.
+   */
   default void subscriberTooLate() {}
 
-  /** This peer has become a candidate. */
+  /** Called when this peer has become a candidate. */
   default void electionStarted() {}
 
-  /** This peer has won an election, {@code nanos} nanoseconds after it became a candidate. */
+  /**
+   * Called when this peer has won an election, {@code nanos} nanoseconds after it became a
+   * candidate.
+   */
   default void electionWon(long nanos) {}
 }

@@ -9,7 +9,12 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Passes each call of a role to all features of that role, in a fixed order. */
+/**
+ * Combines all features of a role (such as follower or leader) into one {@link PeerFeature}, so
+ * that the role makes a single call at each hook. Calls are forwarded to the features in a fixed
+ * order. An action is forbidden if any feature forbids it, and a request for a reason returns the
+ * first reason that a feature gives.
+ */
 final class CombinedFeatures implements PeerFeature {
   private final PeerFeature[] features;
 

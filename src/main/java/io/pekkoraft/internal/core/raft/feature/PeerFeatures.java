@@ -31,8 +31,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Creates the features of one peer, and decides which of them each role has. The features in the
- * fields of this class last as long as the peer. The others are created anew for each role.
+ * Creates the features of one peer, and decides which features are active in each role. A feature
+ * ({@link PeerFeature}) is functionality beyond the Raft paper, such as detecting a stalled disk or
+ * repairing lost data.
+ *
+ * <p>The features in the fields of this class live as long as the peer and are active in every
+ * role. The other features are created each time the peer becomes a follower or a leader.
  */
 public final class PeerFeatures {
   private final Peer peer;
@@ -48,6 +52,8 @@ public final class PeerFeatures {
   private final LeaderActorFailures actorFailures;
 
   /**
+   * Creates the features that live as long as the peer.
+   *
    * @param recovered the state that the peer has read from its journal
    */
   public PeerFeatures(Peer peer, Recovered recovered) {
@@ -78,8 +84,9 @@ public final class PeerFeatures {
   /**
    * Creates the features of a follower.
    *
-   * @param forgetLeader makes the peer a follower that knows no leader
-   * @param mayBeInterimLeader tells whether the peer could be elected, but not serve as the leader
+   * @param forgetLeader makes the peer a follower that has no known leader
+   * @param mayBeInterimLeader returns true if the peer could be elected now, but could not serve
+   *     clients as the leader
    * @param campaign makes the peer a pre-candidate
    */
   public PeerFeature ofFollower(
@@ -93,9 +100,11 @@ public final class PeerFeatures {
   /**
    * The features of a leader.
    *
-   * @param all the features, for the role
-   * @param digests the state comparison, for the leader's status
-   * @param fullDisks the rules for full disks, for the leader's status
+   * @param all all features combined, which the leader role calls
+   * @param digests the feature that compares the peers' states, which the leader needs to report
+   *     its status
+   * @param fullDisks the feature that handles nearly full disks, which the leader needs to report
+   *     its status
    */
   public record LeaderFeatures(PeerFeature all, LeaderDigests digests, FullDisks fullDisks) {}
 
@@ -120,7 +129,10 @@ public final class PeerFeatures {
     return new LeaderFeatures(all, digests, fullDisks);
   }
 
-  /** The features of the role come first, so their message handlers take precedence. */
+  /**
+   * Combines the role-specific features with the features that are active in every role. The
+   * role-specific features come first, so that their message handlers take precedence.
+   */
   private PeerFeature withCommonFeatures(PeerFeature... ofRole) {
     var common =
         Stream.of(
@@ -139,20 +151,24 @@ public final class PeerFeatures {
     return new StaggeredElection(context, state, peer.leaderContact(), peer.electionTimer());
   }
 
-  /** Called once, after the peer has become a follower for the first time. */
+  /**
+   * Shortens the first election timeout if the peer is the only voter or its group is new. Called
+   * once, after the peer has become a follower for the first time.
+   */
   public void onPeerStart() {
-    // A removed leader may still rely on a lease that this peer has promised (thesis §6.4.1).
+    // Keep the full timeout while the peer's promise not to vote is valid, because a leader that
+    // has been removed from the group may still rely on that lease (thesis §6.4.1).
     if (!peer.leasePromise().isValid()) {
       staggeredElection().shortenFirstTimeout();
     }
   }
 
-  /** Called once, when the peer stops. */
+  /** Rejects the subscribers' polls that are still waiting. Called once, when the peer stops. */
   public void onPeerStop() {
     polls.abandon();
   }
 
-  // The state of the features that the peer's status reports.
+  // Accessors for the features whose state appears in the peer's status.
 
   public FailedTimers failedTimers() {
     return failedTimers;

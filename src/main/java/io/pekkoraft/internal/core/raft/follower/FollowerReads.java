@@ -17,8 +17,13 @@ import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The reads of a follower (thesis §6.4). The follower asks its leader for a read index, once for
- * all reads that are waiting, and answers them from its own state when it has applied that index.
+ * Serves reads on a follower with the read index protocol (thesis §6.4). A follower's state may lag
+ * behind the leader's, so the follower first asks its leader for a read index: a log index that
+ * covers all writes that completed before the request. Once the follower has applied that index, it
+ * answers the reads from its own state.
+ *
+ * <p>One request serves all reads that are waiting, and at most one request is in flight. Reads
+ * that arrive in the meantime wait for the next request.
  */
 public final class FollowerReads {
   private final PeerContext context;
@@ -28,10 +33,15 @@ public final class FollowerReads {
   private final ReadReplies replies;
   private final ReadIndex<ReadRequest<?>> reads = new ReadIndex<>(1);
 
-  /** When the current request to the leader was first sent, in nanoseconds. */
+  /**
+   * The time at which the current read index request was first sent to the leader, in nanoseconds.
+   */
   private long firstSentAt;
 
-  /** When the current request was last sent, in nanoseconds. */
+  /**
+   * The time at which the current read index request was most recently sent or resent, in
+   * nanoseconds.
+   */
   private long lastSentAt;
 
   public FollowerReads(
@@ -54,7 +64,10 @@ public final class FollowerReads {
         && !state.hasIncarnationMismatch();
   }
 
-  /** Lets a read wait for the next read index, or rejects it if too many reads wait. */
+  /**
+   * Queues a read until the next read index is available, or rejects the read if too many reads are
+   * pending.
+   */
   public void add(ReadRequest<?> read) {
     if (reads.size() >= context.settings().limits().maxPendingReads()) {
       replies.refuseAsOverloaded(read);
@@ -64,13 +77,19 @@ public final class FollowerReads {
     }
   }
 
-  /** Uses the leader's heartbeats as the timer for requests that must be repeated. */
+  /**
+   * Resends an unanswered read index request, or starts a periodic request, if either is due. The
+   * leader's heartbeats serve as the timer for both.
+   */
   public void onAppendEntries(AppendEntries request) {
     repeatRequest(request.from());
     refresh(request);
   }
 
-  /** Asks the leader for a read index if reads wait for one. */
+  /**
+   * Asks the leader for a read index if the leader is known, reads are waiting for an index, and no
+   * request is in flight.
+   */
   public void requestIndex(Optional<PeerId> leader) {
     if (leader.isPresent() && reads.needsRound()) {
       beginRound(leader.get());
@@ -78,8 +97,10 @@ public final class FollowerReads {
   }
 
   /**
-   * Asks for a read index now and then, although no read waits. The peer then knows the age of its
-   * state when it loses its leader. The event store has no stale reads.
+   * Requests a read index periodically, even if no read is waiting. If the peer later loses its
+   * leader, it then knows how old its state is, and can still answer reads that accept a stale
+   * state. Peers of the event store, which keep their data on disk, skip these requests, because
+   * the event store has no stale reads.
    */
   private void refresh(AppendEntries message) {
     var interval = context.settings().limits().readIndexRefresh();
@@ -97,7 +118,10 @@ public final class FollowerReads {
     send(leader);
   }
 
-  /** Repeats the request after a heartbeat interval, because it may have been lost. */
+  /**
+   * Resends the read index request if it has been unanswered for a heartbeat interval, because the
+   * request or its reply may have been lost.
+   */
   private void repeatRequest(PeerId leader) {
     var timeout = context.settings().heartbeatInterval().toNanos();
     if (reads.isRoundInProgress() && context.nanoTime() - lastSentAt > timeout) {
@@ -114,21 +138,22 @@ public final class FollowerReads {
     if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {
       return;
     }
-    // The reply may answer the first of several copies of the request, so the age of the index
-    // counts from when the first copy was sent.
+    // Measure the age of the read index from the time at which the request was first sent, because
+    // the request may have been resent and this reply may answer the first copy.
     replies.confirmed(firstSentAt, reply.index());
     reads.confirmed(reply.number(), reply.index());
     requestIndex(leader);
     answerApplied();
   }
 
-  /** Answers the reads whose read index is applied. */
+  /** Answers the reads whose read index this peer has applied. */
   public void answerApplied() {
     reads.applied(applier.lastApplied(), replies::answer);
   }
 
   /**
-   * Refuses all waiting reads with {@code NotLeader}, and names {@code leader} as the peer to ask.
+   * Rejects all pending reads with {@code NotLeader}. The error names {@code leader} as the peer
+   * that the client should ask instead.
    */
   public void abandon(Optional<PeerId> leader) {
     reads.abandon(read -> read.replyTo().tell(StatusReply.error(new NotLeader(leader))));

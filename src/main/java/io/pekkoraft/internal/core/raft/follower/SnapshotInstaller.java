@@ -26,10 +26,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Receives a leader's snapshot chunk by chunk into a file and installs it in one step (§7).
+ * The follower's component that receives a snapshot from the leader and installs it (§7). The
+ * chunks are written to a file by the {@link SnapshotWriter}, and the complete snapshot then
+ * replaces the follower's state in one step. {@link SnapshotReceiver} decides which chunks to
+ * accept and what to reply.
  *
- * <p>If the state machine has its data on disk, the snapshot is tiny, and can be installed only
- * when that data is as new. Until then the follower requests a copy, and postpones each offer.
+ * <p>A state machine that keeps its data on disk ({@link DiskState}), as the event store does,
+ * needs an additional step. Its snapshot is tiny and does not contain the data, so the follower can
+ * install the snapshot only if its own data is at least as new as the snapshot. If the data is
+ * older, the follower requests a <em>copy</em> of the data from another node, which is transferred
+ * outside Raft. The leader keeps offering snapshots, and the follower postpones each offer until
+ * the copy has caught up.
  */
 public final class SnapshotInstaller {
   private final PeerContext context;
@@ -38,13 +45,23 @@ public final class SnapshotInstaller {
   private final PeerSnapshots snapshots;
   private final SnapshotReceiver receiver;
 
-  /** The progress that was last published, in tenths of the snapshot. */
+  /**
+   * The progress that was last published in a {@code ReceivingSnapshot} event, in tenths of the
+   * total size.
+   */
   private int publishedTenths;
 
-  /** The last snapshot that the data was behind. It is not tried again during the copy. */
+  /**
+   * The last snapshot that could not be installed because this peer's data on disk was older than
+   * the snapshot. The peer does not try to install this snapshot again while the data is being
+   * copied.
+   */
   private Optional<SnapshotMeta> postponed = Optional.empty();
 
-  /** The problem of the copy that was last reported. */
+  /**
+   * The last reported reason why copying the on-disk data from another node has stalled; empty if
+   * the copy had no problem.
+   */
   private Optional<String> copyProblem = Optional.empty();
 
   public SnapshotInstaller(
@@ -57,8 +74,9 @@ public final class SnapshotInstaller {
   }
 
   /**
-   * The position of the snapshot that is being received; empty if there is none, or if this peer
-   * has already committed all entries that the snapshot includes.
+   * Returns the position of the snapshot that is being received or has been postponed. Returns
+   * empty if there is no such snapshot, or if this peer no longer needs it because it has already
+   * committed all entries that the snapshot includes.
    */
   public Optional<LogPosition> receiving() {
     return receiver
@@ -68,7 +86,11 @@ public final class SnapshotInstaller {
         .filter(this::isNeeded);
   }
 
-  /** How much has arrived of what {@link #receiving} names, from 0 to 1. */
+  /**
+   * Returns the received fraction, from 0 to 1, of the snapshot that {@link #receiving} returns.
+   * While the on-disk data is being copied from another node, returns the progress of that copy
+   * instead.
+   */
   public double progress() {
     if (receiving().isEmpty()) {
       return 0;
@@ -107,7 +129,11 @@ public final class SnapshotInstaller {
     }
   }
 
-  /** A copy that has a problem leaves the offer unanswered, so that the leader gives up a move. */
+  /**
+   * Postpones the leader's snapshot: requests a copy of the on-disk data, publishes the progress of
+   * the copy, and sends {@code ack} to the leader. If the copy has stalled with a problem, no reply
+   * is sent, so that a leader that is moving a replica to this node eventually aborts the move.
+   */
   private void postpone(PeerId leader, SnapshotAck ack, Optional<CopyProgress> copy) {
     var position = postponed.orElseThrow().position();
     context.diskState().orElseThrow().requestCopy(leader);
@@ -132,9 +158,10 @@ public final class SnapshotInstaller {
   }
 
   /**
-   * Handles the result of a file operation.
+   * Handles the result of an operation that the {@link SnapshotWriter} has performed on the file of
+   * the incoming snapshot.
    *
-   * @return whether the snapshot has replaced the state
+   * @return true if the snapshot has been installed and has replaced the peer's state
    */
   public boolean onReceiveResult(ReceiveResult result, Optional<PeerId> leader) {
     if (result instanceof Received received) {
@@ -157,7 +184,7 @@ public final class SnapshotInstaller {
     var copy = copyProgress();
     var ack = receiver.dataBehind(behind.attempt(), copy.isPresent());
     if (ack.isEmpty() || leader.isEmpty()) {
-      return; // The attempt was cancelled.
+      return; // The attempt was canceled, or the leader is unknown.
     }
     postponed = meta;
     snapshots.keepOnly(List.of()); // Deletes the received file.
@@ -205,7 +232,8 @@ public final class SnapshotInstaller {
     }
     postponed = Optional.empty();
     publishedTenths = 0;
-    // The follower may have received the same entries through the log meanwhile.
+    // Check again whether the snapshot is needed, because the follower may have received the same
+    // entries through log replication in the meantime.
     var isNew = isNeeded(received.meta().position());
     if (isNew) {
       snapshots.install(received.meta(), received.state());

@@ -11,8 +11,14 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.OtherGroup;
 import java.util.Optional;
 
 /**
- * Answers the discovery requests of peers that do not know yet whether their group exists. See
- * {@link GroupFormation}.
+ * Answers discovery requests on behalf of a peer that already belongs to a group. A peer without a
+ * group sends {@link DiscoverGroup} to find out whether its group exists (see {@link
+ * GroupFormation}), and {@link SenderCheck} passes these requests to this class.
+ *
+ * <p>A founding member, or a peer that the leader is adding, receives {@code GroupDiscovered} and
+ * then joins the group. A sender that the group knows under another incarnation, which means that
+ * it has lost or changed its disk, receives {@code IncarnationMismatch}. Any other sender that is
+ * not a member receives {@code OtherGroup}.
  */
 record GroupDiscoveryReplies(
     PeerState state, Outbox outbox, OtherGroupDetector otherGroupDetector) {
@@ -30,7 +36,8 @@ record GroupDiscoveryReplies(
     } else if (!known.isMember(from)
         && !request.founders().equals(Configuration.NONE)
         && !state.identity().initialConfiguration().allows(from, request.incarnation())) {
-      // The sender is a removed founder with a new journal. It must not found another group.
+      // The sender is a founding member that was removed and now has a new journal. Report a
+      // mismatch, so that the sender does not bootstrap a second group.
       replyMismatch(request, LogIndex.ZERO);
     } else if (!known.isMember(from)) {
       otherGroupDetector.onDiscoveryRequest(request);
@@ -38,7 +45,10 @@ record GroupDiscoveryReplies(
     }
   }
 
-  /** Whether both the initial and the current configuration name the sender's incarnation. */
+  /**
+   * Returns whether both the group's initial configuration and its current configuration contain
+   * the sender with the incarnation given in {@code request}.
+   */
   private boolean isFromFounderThatIsStillMember(DiscoverGroup request) {
     var senderIncarnation = Optional.of(request.incarnation());
     return state

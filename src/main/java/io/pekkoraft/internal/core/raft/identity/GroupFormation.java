@@ -36,40 +36,48 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Lets a new peer found or join a group before the peer becomes a follower. A group is founded
- * once, by the founder with the lowest id (the first founder), after every founder has reported an
- * empty disk. A quorum would not be enough: the other founders could hold entries that an earlier
- * group has acknowledged. Only a founder that is being moved need not report; see {@link
- * #awaitedFounders}.
+ * Lets a new peer bootstrap a group or join an existing group. {@code Recovering} runs this
+ * protocol if the peer's journal names no group, before the peer becomes a follower.
+ *
+ * <p>The <em>founding members</em> ({@code founders} in the code) are the peers of the configured
+ * initial configuration. Each peer has an <em>incarnation</em>, a random number that it chooses
+ * when it starts with an empty disk. Peers without a group exchange their incarnations in {@link
+ * DiscoverGroup} requests. A group is bootstrapped once, by the founding member with the lowest id,
+ * after every founding member has reported an empty disk in this way. A quorum of reports would not
+ * be enough, because the remaining founding members could hold entries that an earlier group has
+ * acknowledged. The only exception is a founding member that the placement driver, which assigns
+ * replicas to cluster nodes, is moving to another node; see {@link #awaitedFounders}.
  *
  * <pre>
- *   p1, first of the founders         p2 and p3
+ *   p1, the lowest id                 p2 and p3
  *       ├──────── DiscoverGroup ───────▶│
  *       │◀─────── DiscoverGroup ────────┤     all disks are empty
  *   GroupJoined is durable
  *       ├──────── GroupDiscovered ─────▶│     GroupJoined is durable there as well
  * </pre>
  *
- * <p>A peer that is not a founder waits until the group's leader adds it. No peer sends anything
- * before its incarnation is durable.
+ * <p>A peer that is not a founding member waits until the group's leader adds it. No peer sends a
+ * message before its incarnation is durable.
  *
- * <p>All founders may lose their disks one after the other while the group continues with other
- * peers. These founders must not found a second group with their empty disks. Therefore a peer
- * stops acting as a founder once it learns that the group knows it under another incarnation. The
- * peer stores the mismatch in its journal, so that it does not act as a founder after a restart
- * either. A group that was deleted on this node does not stop the founder, which then waits until
- * the other founders have deleted it too.
+ * <p>All founding members may lose their disks one after the other while the group continues with
+ * other peers. These founding members must not bootstrap a second group with their empty disks.
+ * Therefore a peer stops acting as a founding member once it learns that the group knows it under
+ * another incarnation. The peer stores this mismatch in its journal, so that the rule still holds
+ * after a restart. A mismatch is ignored if it is reported by a group that was deliberately deleted
+ * on this node. The peer then waits until the other founding members have deleted that group too.
  */
 public final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
 
   /**
    * The number of rounds of discovery requests after which the peer logs why it belongs to no
-   * group, and no longer waits for founders that are being moved.
+   * group, and stops waiting for founding members that are being moved to another node.
    */
   private static final int ROUNDS_BEFORE_REPORT = 10;
 
-  /** How long another founder may take to start before its absence is logged as a warning. */
+  /**
+   * How long another founding member may take to start before its absence is logged as a warning.
+   */
   private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(1);
 
   private final PeerSetup setup;
@@ -79,14 +87,17 @@ public final class GroupFormation {
   private final RaftEventLog peerEventLog;
   private final Incarnation incarnation;
 
-  /** The last request of each other peer that belongs to no group. */
+  /** The last discovery request received from each other peer that belongs to no group. */
   private final SortedMap<PeerId, DiscoverGroup> discoveryRequests = new TreeMap<>();
 
-  /** The group of each other peer that belongs to one. */
+  /**
+   * The group id of each other peer whose last message showed that it already belongs to a group.
+   */
   private final SortedMap<PeerId, GroupId> groupsOfOthers = new TreeMap<>();
 
   /**
-   * The group that knows this peer under another incarnation; {@link GroupId#NONE} if none does.
+   * The id of the group that knows this peer under another incarnation; {@link GroupId#NONE} if no
+   * group has reported such a mismatch.
    */
   private GroupId formerGroup;
 
@@ -103,7 +114,10 @@ public final class GroupFormation {
   private Optional<RaftEvent.GroupNotJoined> lastReport = Optional.empty();
 
   /**
-   * @param recovered the identity in the journal; empty if the journal is empty
+   * Starts the protocol. If the journal is empty, the peer first chooses an incarnation and stores
+   * it. A peer that is the only founding member bootstraps its group at once.
+   *
+   * @param recovered the identity that is stored in the journal; empty if the journal is empty
    */
   public GroupFormation(
       PeerSetup setup,
@@ -139,16 +153,20 @@ public final class GroupFormation {
     persistence.tell(new PeerPersistence.Write(++lastWriteNumber, events));
   }
 
-  /** Starts discovery. The incarnation is durable, so other peers may learn it. */
+  /**
+   * Starts sending discovery requests. Must be called only after the incarnation is durable,
+   * because the requests reveal it to other peers.
+   */
   private void startDiscovery() {
     incarnationDurable = true;
     discoverGroup();
   }
 
   /**
-   * Records that a write is durable.
+   * Handles the confirmation that a write to the journal is durable. If this peer has bootstrapped
+   * the group, it then notifies the other founding members.
    *
-   * @return the peer's identity once it belongs to a group
+   * @return the peer's identity if its membership in a group is now durable; otherwise empty
    */
   public Optional<PeerIdentity> stored(Stored stored) {
     if (!incarnationDurable && joining.isEmpty()) {
@@ -172,7 +190,8 @@ public final class GroupFormation {
   private void admitOthers(PeerIdentity identity) {
     var initialConfiguration = identity.initialConfiguration();
     for (var other : initialConfiguration.peersExcept(setup.id())) {
-      // A founder that is being moved has no recorded incarnation.
+      // Skip a founding member that is being moved, because the initial configuration records no
+      // incarnation for it.
       Optional.ofNullable(initialConfiguration.incarnations().get(other))
           .map(known -> new GroupDiscovered(setup.id(), known, initialConfiguration))
           .ifPresent(message -> network().send(other, new PeerEnvelope(identity.group(), message)));
@@ -183,7 +202,7 @@ public final class GroupFormation {
     return setup.environment().network();
   }
 
-  // Founding a group.
+  // Bootstrapping a group.
 
   private boolean isFirstFounder() {
     return !discoveredFounders().equals(Configuration.NONE)
@@ -191,11 +210,14 @@ public final class GroupFormation {
   }
 
   /**
-   * The other founders that have to report an empty disk. A founder that the placement driver is
-   * replacing may never answer, but the replacement can only complete after the group is founded.
-   * So after {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that
-   * founder, provided that the remaining founders are a quorum. All founders remain voters, so two
-   * groups of the same founders can't both have a quorum.
+   * Returns the other founding members that have to report an empty disk before the group can be
+   * bootstrapped.
+   *
+   * <p>Normally these are all other founding members. However, a member that the placement driver
+   * is replacing may never answer, and the replacement can complete only after the group exists.
+   * After {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer therefore stops waiting for
+   * such a member, provided that the remaining founding members are a quorum. All founding members
+   * remain voters, so two groups with the same founding members cannot both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.peersExcept(setup.id());
@@ -208,8 +230,9 @@ public final class GroupFormation {
   }
 
   /**
-   * The configuration of founders, with the incarnations of those that have reported an empty disk
-   * and are not being moved; {@link Configuration#NONE} if this peer does not found a group.
+   * Returns the configuration of the founding members, with the incarnations of this peer and of
+   * the members that have reported an empty disk and are not being moved. Returns {@link
+   * Configuration#NONE} if this peer does not act as a founding member.
    */
   private Configuration discoveredFounders() {
     if (hasIncarnationMismatch()) {
@@ -223,9 +246,10 @@ public final class GroupFormation {
   }
 
   /**
-   * Founds the group if the discovery request of every awaited founder lists the same incarnations
-   * that this peer knows. A request with other incarnations may be outdated: it may have been sent
-   * while another founder still had a disk with the group's data.
+   * Bootstraps the group if this peer is the founding member with the lowest id, and the discovery
+   * request of every {@linkplain #awaitedFounders awaited founding member} lists the same
+   * incarnations that this peer knows. A request that lists other incarnations may be outdated: it
+   * may have been sent while another founding member still had a disk with the group's data.
    */
   private void foundIfAllAreEmpty() {
     var discoveredFounders = discoveredFounders();
@@ -239,8 +263,9 @@ public final class GroupFormation {
   }
 
   /**
-   * Creates a group whose configuration names the known incarnations of the founders, so that no
-   * peer with another disk can take the place of one of them.
+   * Returns the journal events that bootstrap a new group. The initial configuration records the
+   * known incarnations of the founding members, so that a peer with the same id but another disk
+   * cannot take the place of one of them.
    */
   private List<PeerEvent> foundGroup() {
     var newGroup = newGroupId();
@@ -248,10 +273,14 @@ public final class GroupFormation {
   }
 
   /**
-   * A group that replaces a deleted one must not repeat its terms and indexes. This peer may have a
-   * new node or a new disk, so it also considers the deletions that the other founders report. If
-   * all disks are new, no founder knows of a former group, and only the wall clock can keep fencing
-   * tokens rising.
+   * Chooses the id of the group that this peer bootstraps. The id is normally a random odd number.
+   * If the group replaces a deleted group, or if its state machine issues fencing tokens, the id
+   * also determines the group's first term and index (see {@link NewStart}).
+   *
+   * <p>A group that replaces a deleted group must not reuse that group's terms and indexes. This
+   * peer may be running on a new node or a new disk, so it also considers the deleted groups that
+   * the other founding members report. If all disks are new, no founding member knows of a former
+   * group, and only the wall clock can ensure that fencing tokens keep increasing.
    */
   private GroupId newGroupId() {
     var reported =
@@ -265,7 +294,10 @@ public final class GroupFormation {
         : GroupId.of(setup.environment().random().nextLong() | 1); // Odd, and never NONE.
   }
 
-  /** Returns the events that make this peer a member. They must be stored in one write. */
+  /**
+   * Records that this peer is joining a group, and returns the journal events that make it a
+   * member. The caller must store the events in a single write.
+   */
   private List<PeerEvent> join(GroupJoined joined) {
     joining = Optional.of(joined);
     return newStart()
@@ -274,8 +306,10 @@ public final class GroupFormation {
   }
 
   /**
-   * The index at which this founder begins; empty if its group begins at 1. A peer that is added
-   * later begins with an empty log, and gets a snapshot from the leader.
+   * Returns the {@linkplain NewStart index at which this founding member starts} in the group that
+   * it is joining. Returns empty if the group starts at index 1, or if this peer is not a founding
+   * member. A peer that is added later starts with an empty log and receives a snapshot from the
+   * leader.
    */
   public Optional<LogIndex> newStart() {
     return joining
@@ -307,7 +341,8 @@ public final class GroupFormation {
     var before = discoveryRequests.put(request.from(), request);
     if (before == null || !before.incarnation().equals(request.incarnation())) {
       discoveryRounds = before == null ? 0 : discoveryRounds;
-      // Each founder has to learn which incarnations this peer knows.
+      // Notify all founding members, because each of them has to learn which incarnations this peer
+      // knows.
       founders.peersExcept(setup.id()).forEach(this::sendDiscovery);
     }
     if (!request.receiverIncarnation().equals(Optional.of(incarnation))) {
@@ -317,8 +352,9 @@ public final class GroupFormation {
   }
 
   /**
-   * Whether a discovery request has shown that the sender no longer has the disk with which it
-   * founded the group. The message is then ignored, because the sender may found another group.
+   * Returns whether a discovery request has shown that the sender of {@code groupDiscovered} no
+   * longer has the disk with which it bootstrapped the group. The caller then ignores the message,
+   * because the sender may bootstrap another group.
    */
   private boolean hasSenderLostItsDisk(GroupDiscovered groupDiscovered) {
     var request = discoveryRequests.get(groupDiscovered.from());
@@ -328,7 +364,11 @@ public final class GroupFormation {
             .allows(groupDiscovered.from(), request.incarnation());
   }
 
-  /** Handles a message of a peer that belongs to a group. */
+  /**
+   * Handles a message from a peer that already belongs to a group. If the message reports that the
+   * group knows this peer under another incarnation, this peer stores the mismatch and stops acting
+   * as a founding member.
+   */
   private void onMemberMessage(PeerEnvelope envelope) {
     var message = envelope.message();
     discoveryRequests.remove(message.from());
@@ -343,7 +383,8 @@ public final class GroupFormation {
             new RaftEvent.IncarnationMismatch(setup.group(), setup.id(), message.from()));
       }
     } else if (!(message instanceof PeerMessage.OtherGroup)) {
-      // The sender believes that this peer belongs to its group, or wants to add it.
+      // The sender believes that this peer belongs to its group, or wants to add this peer. Send a
+      // discovery request, so that the sender can admit this peer.
       sendDiscovery(message.from());
     }
   }
@@ -392,15 +433,15 @@ public final class GroupFormation {
     network().send(to, new PeerEnvelope(GroupId.NONE, discoverGroup));
   }
 
-  // Problems.
+  // Reporting why this peer belongs to no group.
 
   public boolean hasIncarnationMismatch() {
     return !formerGroup.equals(GroupId.NONE);
   }
 
   /**
-   * The text of {@link #problem} while founders have not started yet, or have not heard from each
-   * other yet.
+   * Returns the text of {@link #problem} for the case that some founding members have not started
+   * yet, or have not heard from each other yet.
    */
   private String missingFoundersText() {
     var missing = new TreeSet<>(founders.peersExcept(setup.id()));

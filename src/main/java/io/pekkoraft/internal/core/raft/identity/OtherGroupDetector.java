@@ -20,13 +20,23 @@ import java.util.TreeMap;
 
 /**
  * Detects that this peer and another peer disagree about their group, which indicates a
- * misconfiguration. Either the other peer belongs to a different group, or it waits to found a new
- * group with this peer, although this peer already belongs to a group.
+ * misconfiguration. Either the other peer belongs to a different group with the same name, or it is
+ * waiting to bootstrap a new group with this peer, although this peer already belongs to a group.
+ * {@link SenderCheck} passes the messages of such peers to this class, which reports the conflict
+ * in events and in the peer's status.
+ *
+ * <p>For example, a node may be started with a data directory that is left over from a single-node
+ * test. Its peer is then the only voter of its own group and could elect itself, while the leader
+ * of the real group keeps sending it entries. The detector prevents that peer from leading; see
+ * {@link #isExpectedByOtherGroup}.
  */
 public final class OtherGroupDetector {
   private static final long REPORT_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** How long a message counts as recent, in election timeouts. */
+  /**
+   * How long a message from a conflicting peer counts as recent, as a multiple of the maximum
+   * election timeout.
+   */
   private static final int MAX_AGE_TIMEOUTS = 20;
 
   private final PeerContext context;
@@ -37,16 +47,28 @@ public final class OtherGroupDetector {
   /** The last discovery request that indicates a {@link #problem}. */
   private Optional<Discovery> discovery = Optional.empty();
 
-  /** See {@link #isExpectedByOtherGroup}. */
+  /**
+   * The leader of another group that replicates to this peer, although this peer is the only voter
+   * of its own group. See {@link #isExpectedByOtherGroup}.
+   */
   private Optional<OtherLeader> otherLeader = Optional.empty();
 
   /**
+   * The leader of another group that regards this peer as one of its members.
+   *
    * @param leader the leader of the other group
-   * @param heardAt when any peer of that group last sent a message, in nanoseconds
+   * @param heardAt the time at which the last message from any peer of the other group arrived, in
+   *     nanoseconds
    */
   private record OtherLeader(PeerId leader, GroupId group, long heardAt) {}
 
-  /** A peer of another group: when it was last reported and last heard from, in nanoseconds. */
+  /**
+   * A peer of another group that has sent messages to this peer.
+   *
+   * @param reportedAt the time at which the conflict with that peer was last published as an event,
+   *     in nanoseconds
+   * @param heardAt the time at which the last message from that peer arrived, in nanoseconds
+   */
   private record OtherGroupPeer(GroupId group, long reportedAt, long heardAt) {
     OtherGroupPeer heardAgain(long now) {
       return new OtherGroupPeer(group, reportedAt, now);
@@ -62,8 +84,8 @@ public final class OtherGroupDetector {
   }
 
   /**
-   * Records a message of another group. Publishes an event and answers the sender, at most once a
-   * minute for each sender and group.
+   * Records a message from a peer of another group. Publishes an {@code OtherGroupDetected} event
+   * and replies with {@code OtherGroup}, at most once a minute for each sender and group.
    */
   public void heard(PeerEnvelope envelope) {
     var from = envelope.message().from();
@@ -97,7 +119,8 @@ public final class OtherGroupDetector {
         && state.configuration().voters().equals(Set.of(state.id()))) {
       otherLeader = Optional.of(new OtherLeader(from, envelope.group(), now));
     } else {
-      // Any message counts, so that this peer does not lead while the other group has an election.
+      // Any message from the other group renews the record of its leader, so that this peer does
+      // not start to lead while the other group is holding an election.
       recentOtherLeader()
           .filter(known -> known.group().equals(envelope.group()))
           .ifPresent(
@@ -107,10 +130,10 @@ public final class OtherGroupDetector {
   }
 
   /**
-   * Whether this peer's node has probably been started with the wrong data directory: the peer is
-   * the only voter of a group whose founders differ from the configured founders, and the leader of
-   * another group replicates to it. Such a peer must not lead, because its clients expect the other
-   * group.
+   * Returns whether this peer's node has probably been started with the wrong data directory. This
+   * is assumed if the peer is the only voter of a group whose founding members differ from the
+   * configured founding members, and the leader of another group has recently been replicating to
+   * it. Such a peer must not lead, because its clients expect the other group.
    */
   public boolean isExpectedByOtherGroup() {
     return recentOtherLeader().isPresent();
@@ -121,8 +144,9 @@ public final class OtherGroupDetector {
   }
 
   /**
-   * Whether this peer's group was founded by other peers than the configured founders. False for a
-   * group that an operator has created with {@code recover --new-group}.
+   * Returns whether the founding members of this peer's group differ from the founding members that
+   * are configured now. Returns false if this peer was added to its group later, or if an operator
+   * created the group with {@code recover --new-group}.
    */
   private boolean wasFoundedByOthers() {
     var initialConfiguration = state.identity().initialConfiguration();
@@ -131,7 +155,10 @@ public final class OtherGroupDetector {
         && !initialConfiguration.peers().equals(context.founders().peers());
   }
 
-  /** The peers of other groups that have sent a message recently, each with its group. */
+  /**
+   * Returns the peers of other groups that have sent a message recently, each with the id of its
+   * group.
+   */
   public SortedMap<PeerId, GroupId> recentSenders() {
     var recent = new TreeMap<PeerId, GroupId>();
     otherGroupPeers.forEach(
@@ -143,11 +170,14 @@ public final class OtherGroupDetector {
     return Collections.unmodifiableSortedMap(recent);
   }
 
-  /** Handles the discovery request of a peer that belongs to no group. */
+  /**
+   * Handles a discovery request from a peer that belongs to no group and is not a member of this
+   * peer's group. Records the request if it indicates a {@link #problem}.
+   */
   public void onDiscoveryRequest(DiscoverGroup request) {
-    // The request is a problem only if this peer is configured with the same founders as the
-    // sender, but this peer's group was founded by other peers. Otherwise the sender may be a
-    // removed founder.
+    // The request indicates a problem only if this peer is configured with the same founding
+    // members as the sender, but this peer's group was bootstrapped by other peers. Otherwise the
+    // sender may simply be a founding member that has been removed.
     if (wasFoundedByOthers()
         && !request.founders().equals(Configuration.NONE)
         && request.founders().voters().equals(context.founders().voters())) {
@@ -156,8 +186,9 @@ public final class OtherGroupDetector {
   }
 
   /**
-   * Explains why this peer must not lead, or why another peer cannot found a group with it. The
-   * text continues a sentence that begins with this peer's id.
+   * Explains why this peer must not lead, or why another peer cannot bootstrap a group with it. The
+   * text continues a sentence that begins with this peer's id. Returns empty if neither conflict
+   * has been seen recently.
    */
   public Optional<String> problem() {
     return recentOtherLeader().map(this::describe).or(this::discoveryProblem);

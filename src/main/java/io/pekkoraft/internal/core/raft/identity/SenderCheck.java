@@ -14,20 +14,30 @@ import java.util.Optional;
 import org.slf4j.event.Level;
 
 /**
- * Checks who has sent a message, before any rule of Raft sees it. The paper assumes that each peer
- * keeps its disk and only hears from its own group. In practice, a node may be started with an
- * empty or a wrong data directory. Such a peer has forgotten its votes and entries, so its replies
- * must not count (thesis §3.8). This class also answers peers that do not belong to a group yet.
+ * Checks the identity of the sender of each peer message, before the current role applies the rules
+ * of Raft to the message.
+ *
+ * <p>The Raft paper assumes that each peer keeps its disk and hears only from its own group. In
+ * practice, a node may be started with an empty or a wrong data directory. Such a peer has
+ * forgotten its votes and entries, so its replies must not count (thesis §3.8). To detect this,
+ * every message carries the id of the sender's group, and replies carry the sender's
+ * <em>incarnation</em>, a random number that a peer chooses when it starts with an empty disk.
+ *
+ * <p>This class also answers the discovery requests of peers that do not belong to a group yet.
  */
 public final class SenderCheck {
-  /** What the receiving role has to do with a message. */
+  /** The result of the check: what the current role has to do with the message. */
   public enum Verdict {
     /** Handle the message by the rules of Raft. */
     ACCEPT,
-    /** Do nothing. This class has answered the message if that was necessary. */
+    /**
+     * Drop the message. If the message needed an answer, {@link SenderCheck} has already sent it.
+     */
     IGNORE,
     /**
-     * Give up candidacy or leadership, because the message shows that this peer is the wrong one.
+     * Drop the message and give up any candidacy or leadership. The message shows that this peer is
+     * not the peer that the group expects, for example because it was started with the wrong data
+     * directory.
      */
     WITHDRAW
   }
@@ -48,8 +58,10 @@ public final class SenderCheck {
   }
 
   /**
-   * @param known the other peers as the current role knows them
-   * @param leader the leader of the current term, if this peer knows it
+   * Checks the sender of a message, and returns what the current role has to do with the message.
+   *
+   * @param known the other peers, as seen by the current role
+   * @param leader the leader of the current term; empty if this peer does not know the leader
    */
   public Verdict check(PeerEnvelope envelope, KnownPeers known, Optional<PeerId> leader) {
     var message = envelope.message();
@@ -90,7 +102,10 @@ public final class SenderCheck {
     return false;
   }
 
-  /** Tells the sender if the group knows it under another incarnation. */
+  /**
+   * Returns whether the sender of {@code reply} has the incarnation that the group has recorded for
+   * it, if any. If the incarnation differs, sends {@code IncarnationMismatch} to the sender.
+   */
   private boolean hasKnownIncarnation(KnownPeers known, Reply reply) {
     if (known.checkIncarnation(reply)) {
       return true;
@@ -103,12 +118,20 @@ public final class SenderCheck {
     return false;
   }
 
-  /** Returns whether this peer may not be the one that its group expects, and so must not lead. */
+  /**
+   * Returns whether this peer must not lead because it might not be the peer that the group
+   * expects. Either its group knows it under another incarnation, or {@linkplain
+   * #isExpectedByOtherGroup another group expects it}.
+   */
   public boolean isThisPeerSuspect() {
     return state.hasIncarnationMismatch() || isExpectedByOtherGroup();
   }
 
-  /** See {@link OtherGroupDetector#isExpectedByOtherGroup}. */
+  /**
+   * Returns whether this peer's node has probably been started with the wrong data directory,
+   * because the leader of another group replicates to this peer. See {@link
+   * OtherGroupDetector#isExpectedByOtherGroup}.
+   */
   public boolean isExpectedByOtherGroup() {
     return otherGroups.isExpectedByOtherGroup();
   }
@@ -117,7 +140,10 @@ public final class SenderCheck {
     return otherGroups;
   }
 
-  /** The peers in this peer's current configuration. */
+  /**
+   * Returns a view that contains exactly the peers in this peer's current configuration. All roles
+   * except the leader use this view.
+   */
   public KnownPeers configuredPeers() {
     return configuredPeers;
   }

@@ -32,8 +32,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a leader may append a client's command. The paper has no such checks. They keep
- * the leader from running out of memory, and keep commands out of the log that no peer could apply.
+ * Decides whether a leader may append a client's command to its log. {@link LeaderCommands} calls
+ * these checks, and sends the exception of a failed check to the client.
+ *
+ * <p>The Raft paper has no such checks. They prevent the leader from running out of memory, for
+ * example when commands arrive faster than its disk can store them. They also keep commands out of
+ * the log that no peer could apply, such as a command that cannot be deserialized.
  */
 public final class CommandAdmission {
   private static final Encoded NO_COMMAND = new Encoded(Bytes.EMPTY, null);
@@ -64,9 +68,12 @@ public final class CommandAdmission {
   }
 
   /**
-   * Checks the conditions that do not depend on the command.
+   * Checks the conditions that do not depend on the command: no leadership transfer is in progress,
+   * the leader can apply its log, the node is open for writes, and the memory limits are not
+   * exceeded.
    *
-   * @param successor the peer to which leadership is being transferred; empty if there is none
+   * @param successor the target of the current leadership transfer; empty if no transfer is in
+   *     progress
    * @throws RaftException if the leader cannot accept a command now
    */
   void requireAccepting(Optional<PeerId> successor) {
@@ -79,12 +86,16 @@ public final class CommandAdmission {
     try {
       requireCapacityInLog();
     } catch (Overloaded full) {
-      // Waiting for the next snapshot is in vain if the state can't be serialized.
+      // If the state cannot be serialized, report that fault instead of the overload, because
+      // waiting for the next snapshot would not help.
       throw stateFault.refusal(state.group()).map(RaftException.class::cast).orElse(full);
     }
   }
 
-  /** The error for requests while this leader cannot apply a committed entry. */
+  /**
+   * Returns the error with which new requests are rejected while this leader cannot apply a
+   * committed entry.
+   */
   public Overloaded cannotApplyError() {
     var failedEntry = applyRetry.failedEntry().orElseThrow();
     return new Overloaded(
@@ -95,7 +106,10 @@ public final class CommandAdmission {
             + failedEntry.reason());
   }
 
-  /** The error for the commands that were pending when the leader failed to apply an entry. */
+  /**
+   * Returns the error for the commands that were already in the log when the leader failed to apply
+   * an entry. These commands may still take effect.
+   */
   OutcomeUnknown applyFailedError() {
     var failedEntry = applyRetry.failedEntry().orElseThrow();
     return new OutcomeUnknown(
@@ -107,16 +121,20 @@ public final class CommandAdmission {
             + failedEntry.reason());
   }
 
-  /** Accepts no commands during a transfer, so that the successor can catch up. */
+  /**
+   * Rejects a command during a leadership transfer, so that the transfer target can catch up with
+   * the log.
+   */
   private void refuseDuringTransfer(PeerId successor) {
     throw new NotLeader(
         state.id() + " is transferring leadership to " + successor + ".", Optional.of(successor));
   }
 
   /**
-   * Limits the size of the entries that wait for the leader's disk. The limit on pending commands
-   * does not bound them: an entry is committed once a quorum of followers has stored it, even if
-   * the leader has not. Commands therefore complete while unwritten entries accumulate.
+   * Rejects a command if too many bytes are waiting to be written to the leader's disk. The limit
+   * on pending commands does not bound these bytes, because an entry is committed once a quorum of
+   * followers has stored it, even if the leader has not. Commands can therefore complete while
+   * unwritten entries accumulate on the leader.
    */
   private void requireCapacityForStagedBytes() {
     var stagedBytes = persistence.stagedBytes();
@@ -133,8 +151,10 @@ public final class CommandAdmission {
   }
 
   /**
-   * Limits the size of the pending timers, which every peer keeps in memory. The size depends on
-   * the serializers, so it must not decide the outcome of a command that is already in the log.
+   * Rejects a command if the state machine's pending timers, which every peer keeps in memory,
+   * exceed their total size limit. The leader checks this limit before it appends the command. The
+   * size depends on the serializers, so it must not decide the outcome of a command that is already
+   * in the log.
    */
   private void requireCapacityForTimers() {
     var timers = applier.runtime().timers();
@@ -174,7 +194,11 @@ public final class CommandAdmission {
     }
   }
 
-  /** Whether the limits allow an entry that no client has requested. */
+  /**
+   * Returns whether the leader may append an entry that no client has requested, such as an entry
+   * that fires a timer. This is the case if the node is open for writes and the limits on unwritten
+   * bytes and on the log's size are not exceeded.
+   */
   public boolean hasCapacityInLog() {
     try {
       requireOpen();
@@ -186,7 +210,10 @@ public final class CommandAdmission {
     }
   }
 
-  /** Limits the size of the log, which is kept in memory, in case a snapshot is slow or fails. */
+  /**
+   * Rejects a command if the log, which is kept in memory, has reached {@code max-log-size} or its
+   * share of the memory budget. This can happen when a snapshot is slow or fails.
+   */
   private void requireCapacityInLog() {
     snapshots.freeMemoryIfNeeded();
     if (snapshots.isLogFull()) {
@@ -225,11 +252,12 @@ public final class CommandAdmission {
   }
 
   /**
-   * Serializes a command.
+   * Serializes a command, and checks that it can be deserialized and is within the size limit.
    *
-   * @param command null for a session request without a command
-   * @throws CommandRefused when the command cannot be serialized or is too large
-   * @throws Overloaded when the pending timers are too large for any further command
+   * @param command the command; null for a session request that carries no command
+   * @throws CommandRefused if the command cannot be serialized and deserialized, or is too large
+   * @throws Overloaded if the state machine's pending timers are so large that no further command
+   *     is accepted
    */
   Encoded encode(@Nullable Command<?> command) {
     if (command == null) {
@@ -238,7 +266,8 @@ public final class CommandAdmission {
     requireCapacityForTimers();
     Encoded encoded;
     try {
-      // A committed command that no peer can deserialize would stop all of them.
+      // Also deserialize the command, because a committed command that no peer can deserialize
+      // would block all peers.
       encoded = context.codec().encodeAndReadBack(command);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
@@ -266,9 +295,11 @@ public final class CommandAdmission {
   }
 
   /**
-   * Checks that the entry at {@code index} is a command that this leader cannot apply and that is
-   * not being skipped yet. An entry that the leader has applied must not be skipped, because a
-   * client may already have received its result.
+   * Checks that an operator may skip the entry at {@code index}. The entry must be a command that
+   * this leader has failed to apply and that is not being skipped yet. An entry that the leader has
+   * applied must not be skipped, because a client may already have received its result.
+   *
+   * @throws ChangeRefused if the entry must not be skipped
    */
   void requireSkippable(LogIndex index) {
     if (context.diskState().isPresent()) {

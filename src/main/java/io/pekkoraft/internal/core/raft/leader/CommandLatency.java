@@ -7,8 +7,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Measures the time from when a leader sends a batch of entries until it has applied them. The time
- * is measured for each batch, because reading the clock for each command would cost too much.
+ * Measures the time from when a leader sends a batch of entries until it has applied the batch, and
+ * reports that time to {@link RaftMetrics}. The time is measured per batch, because reading the
+ * clock for each command would be too expensive.
  */
 public final class CommandLatency {
   private final PeerContext context;
@@ -21,8 +22,8 @@ public final class CommandLatency {
   }
 
   /**
-   * Records that a batch of {@code size} entries, the last one at {@code last}, is being written
-   * and sent.
+   * Records that a batch of {@code size} entries, which ends at the index {@code last}, is being
+   * written and sent.
    */
   void sent(LogIndex last, int size) {
     if (context.metrics() != RaftMetrics.NONE) {
@@ -30,7 +31,10 @@ public final class CommandLatency {
     }
   }
 
-  /** Records that the entries through {@code index} are applied. */
+  /**
+   * Reports the latency of each batch that is completely applied now that the entries through
+   * {@code index} are applied.
+   */
   public void applied(LogIndex index) {
     while (!unapplied.isEmpty() && index.isAtLeast(unapplied.peekFirst().last())) {
       var batch = unapplied.removeFirst();

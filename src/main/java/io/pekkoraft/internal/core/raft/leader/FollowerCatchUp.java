@@ -10,13 +10,21 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Serves the followers whose next entry is no longer in the leader's memory: from the journal while
- * that retains the entry, and otherwise with a snapshot (§7). A page, a snapshot and the log after
- * that snapshot are held for a follower only while it makes use of them.
+ * Brings a follower up to date when the next entry that it needs is no longer in the leader's
+ * memory, for example after the follower was down for a while. {@link Replicator} delegates these
+ * followers to this class.
+ *
+ * <p>If the leader's journal still retains the entry, the follower receives pages of entries that
+ * are read from the journal ({@link JournalPages}). Otherwise it receives a snapshot (§7, {@link
+ * LeaderSnapshots}), and the journal keeps the entries after that snapshot for it ({@link
+ * LeaderRetention}). The leader holds the page, the snapshot and these entries only while the
+ * follower makes use of them, so that a follower that never returns does not occupy memory and disk
+ * space forever.
  */
 public final class FollowerCatchUp {
   /**
-   * The leader holds no snapshot, pin or page for a follower that has been silent for this long.
+   * The time without a reply after which the leader releases the snapshot, the retained log entries
+   * and the journal page that it holds for a follower.
    */
   private static final Duration MAX_SILENCE = Duration.ofMinutes(5);
 
@@ -44,9 +52,11 @@ public final class FollowerCatchUp {
   }
 
   /**
-   * Begins to send a snapshot if the entries that a follower needs are gone from the journal.
+   * Handles the result of reading entries from the journal for a follower. If the journal no longer
+   * has the entries, starts to send a snapshot instead.
    *
-   * @return the follower to which replication continues; empty if it has to wait
+   * @return the follower to which the caller should now send entries; empty if the follower has to
+   *     wait for a snapshot, or if the result is no longer needed
    */
   Optional<PeerId> onJournalRead(JournalRead result) {
     return pages.onRead(result).flatMap(request -> afterRead(request, result));
@@ -71,7 +81,10 @@ public final class FollowerCatchUp {
     }
   }
 
-  /** Returns whether the follower has installed the snapshot, so that it continues with the log. */
+  /**
+   * Handles a follower's reply to a snapshot chunk. Returns true if the follower has installed the
+   * snapshot, so that log replication can resume.
+   */
   boolean onInstallSnapshotReply(InstallSnapshotReply reply) {
     var installed = snapshots.onInstallSnapshotReply(reply);
     if (installed.isPresent()) {
@@ -82,7 +95,10 @@ public final class FollowerCatchUp {
     return installed.isPresent();
   }
 
-  /** Ends a snapshot transfer if the follower can continue with the log. */
+  /**
+   * Stops the snapshot transfer to {@code follower} if the follower's progress shows that it can
+   * continue with the entries in the leader's memory.
+   */
   void endSnapshotTransferIfDone(PeerId follower, Progress progress) {
     if (progress.isAwaitingSnapshot() && progress.next().previous().isAtLeast(log.base().index())) {
       snapshots.end(follower);
@@ -91,14 +107,18 @@ public final class FollowerCatchUp {
     }
   }
 
-  /** Whether a follower gets a snapshot because it has lost its state, and so cannot lead. */
+  /**
+   * Returns whether {@code follower} is receiving a snapshot because it has lost its state, rather
+   * than because its log is behind. Such a follower cannot lead.
+   */
   public boolean isRefilling(PeerId follower) {
     return snapshots.isSendingTo(follower) && !followers.all().get(follower).isAwaitingSnapshot();
   }
 
   /**
-   * Releases the entries that all peers have, and what was held for followers that are paused or
-   * may never return.
+   * Releases the log entries that all peers have stored. Also releases the snapshot, the entries
+   * and the journal page that are held for a follower that is paused because its disk is full, or
+   * that has not answered for {@code MAX_SILENCE}.
    */
   public void releaseUnneeded() {
     followers.all().forEach(this::endIfStuck);
@@ -122,7 +142,10 @@ public final class FollowerCatchUp {
     retention.unpin(follower);
   }
 
-  /** Releases what the leader has held for its followers. */
+  /**
+   * Releases the log entries that were retained for snapshot transfers. Called when the leader
+   * steps down.
+   */
   public void leave() {
     retention.leave();
   }

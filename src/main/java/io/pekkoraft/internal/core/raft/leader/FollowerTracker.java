@@ -21,12 +21,16 @@ import java.util.TreeSet;
 import org.slf4j.event.Level;
 
 /**
- * What a leader knows of its followers: how much of the log each has ({@link Progress}), which
- * {@linkplain HeartbeatRounds round} it has answered, and when. Learners count as followers, and so
- * do peers that are being added or notified of their removal. This class sends nothing.
+ * Tracks a leader's followers: how much of the log each follower has ({@link Progress}), which
+ * {@linkplain HeartbeatRounds heartbeat round} it has answered, and when. The leader uses this
+ * information to commit entries, to confirm reads, and to detect that it has lost its quorum.
+ * Learners count as followers, and so do peers that are being added or notified of their removal.
+ * This class sends no messages.
  *
- * <p>Silence is measured in nanoseconds of {@link LeaderContact#clock}, which stops while this peer
- * does not read its mailbox.
+ * <p>A follower's <em>silence</em> is the time since it last answered a new heartbeat round.
+ * Silence is measured in nanoseconds of {@link LeaderContact#clock}. That clock stops while the
+ * leader does not read its mailbox, so that a pause of the leader does not make its followers
+ * appear silent.
  */
 public final class FollowerTracker {
   private final PeerContext context;
@@ -36,12 +40,15 @@ public final class FollowerTracker {
 
   private final SortedMap<PeerId, Progress> progress = new TreeMap<>();
 
-  /** When each follower last answered a new round, or else when it was added. */
+  /**
+   * The time at which each follower last answered a new heartbeat round, or the time at which the
+   * follower was added if it has not answered yet.
+   */
   private final SortedMap<PeerId, Long> lastHeardAt = new TreeMap<>();
 
   /**
-   * The heartbeat round in which replication to a follower was restarted. The follower's replies to
-   * earlier rounds do not count.
+   * For each follower whose replication was restarted, the heartbeat round in which the restart
+   * happened. The follower's replies to earlier rounds are ignored.
    */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
 
@@ -65,7 +72,10 @@ public final class FollowerTracker {
     progress.put(follower, new Progress(next, context.settings().limits().replication()));
   }
 
-  /** Adds a follower whose replies to earlier rounds do not count. */
+  /**
+   * Adds a follower and starts a new heartbeat round. The follower's replies to earlier rounds are
+   * ignored.
+   */
   void addInNewRound(PeerId follower, LogIndex next) {
     add(follower, next);
     startedInRound.put(follower, beginRound());
@@ -82,19 +92,29 @@ public final class FollowerTracker {
     return progress.containsKey(id);
   }
 
-  // Their logs.
+  // The logs of the followers.
 
-  /** The progress of each follower. Callers must not add or remove any. */
+  /**
+   * Returns the replication progress of each follower. The map is live, and callers must not add or
+   * remove entries.
+   */
   public SortedMap<PeerId, Progress> all() {
     return progress;
   }
 
-  /** The index through which a follower's log is known to equal the leader's. */
+  /**
+   * Returns the index through which the log of {@code follower} is known to match the leader's log,
+   * or zero if the peer is not a follower.
+   */
   public LogIndex match(PeerId follower) {
     return contains(follower) ? progress.get(follower).match() : LogIndex.ZERO;
   }
 
-  /** Sends only heartbeats to these followers, and resumes replication to all others. */
+  /**
+   * Pauses replication to the followers in {@code paused}, and resumes replication to all other
+   * followers. A paused follower receives only heartbeats. The leader pauses followers whose disks
+   * are nearly full.
+   */
   public void pauseOnly(Set<PeerId> paused) {
     progress.forEach((follower, its) -> its.pause(paused.contains(follower)));
   }
@@ -109,26 +129,34 @@ public final class FollowerTracker {
     return status;
   }
 
-  // Their replies.
+  // The replies of the followers.
 
   public HeartbeatRounds rounds() {
     return rounds;
   }
 
-  /** Returns the number of a new round, which all later messages carry. */
+  /**
+   * Starts a new heartbeat round and returns its number. The leader's messages carry this number
+   * until the next round starts.
+   */
   long beginRound() {
     return rounds.begin(context.nanoTime());
   }
 
   /**
-   * Whether {@code round} began before replication to {@code follower} was restarted. A reply to it
-   * may come from an earlier incarnation of the follower.
+   * Returns whether the heartbeat round {@code round} started before replication to {@code
+   * follower} was restarted. A reply to such a round may come from an earlier incarnation of the
+   * follower, that is, from a time when the follower had another disk.
    */
   public boolean isOutdatedRound(PeerId follower, long round) {
     return round < startedInRound.getOrDefault(follower, 0L);
   }
 
-  /** Whether an acknowledgement must be ignored: it is outdated, or beyond this leader's log. */
+  /**
+   * Returns whether the leader must ignore {@code reply}, because it answers an {@linkplain
+   * #isOutdatedRound outdated round} or acknowledges an index beyond the end of the leader's log.
+   * The second case is logged as a warning.
+   */
   public boolean mustIgnore(AppendAccepted reply) {
     if (reply.matchIndex().isAfter(state.log().lastIndex())) {
       context
@@ -153,11 +181,12 @@ public final class FollowerTracker {
     }
   }
 
-  // Their silence.
+  // The time since the followers last answered.
 
   /**
-   * The time by which silence is judged. A follower that would have answered during a jump of
-   * manual time counts as heard at this time.
+   * Returns the current time, against which the silence of followers is measured. If a test
+   * advances the clock in jumps with {@code ManualTime}, this method also marks every running
+   * follower as heard now, because that follower would have answered during the jump.
    */
   private long silenceJudgedAt() {
     var now = leaderContact.clock().now();
@@ -167,7 +196,10 @@ public final class FollowerTracker {
     return now;
   }
 
-  /** Counts a follower as silent, because another incarnation of it sent a message. */
+  /**
+   * Makes {@code follower} count as not recently heard. Called when a message shows that the
+   * follower now runs as another incarnation, that is, with another disk.
+   */
   public void countAsSilent(PeerId follower) {
     var before = recentlyHeardSince() - 1;
     lastHeardAt.computeIfPresent(follower, (id, at) -> at - before < 0 ? at : before);
@@ -177,7 +209,10 @@ public final class FollowerTracker {
     return silenceJudgedAt() - leaderContact.electionTimeout().max().toNanos();
   }
 
-  /** The leader, and the followers that have not been silent for an election timeout. */
+  /**
+   * Returns the leader and the followers that have answered, or were added, within the maximum
+   * election timeout.
+   */
   public Set<PeerId> recentlyHeard() {
     var recentlyHeard = new TreeSet<PeerId>();
     recentlyHeard.add(state.id());
@@ -191,7 +226,7 @@ public final class FollowerTracker {
     return recentlyHeard;
   }
 
-  /** How long each follower has been silent. */
+  /** Returns, for each follower, the time since it last answered a new heartbeat round. */
   public SortedMap<PeerId, Duration> silence() {
     var now = silenceJudgedAt();
     var silence = new TreeMap<PeerId, Duration>();
@@ -212,8 +247,9 @@ public final class FollowerTracker {
   }
 
   /**
-   * How long it has been since a quorum answered. The replies need not belong to the same round,
-   * because a slow follower still follows this leader.
+   * Returns how long the leader has been without replies from a quorum. The replies need not belong
+   * to the same heartbeat round, because a slow follower that answers an earlier round still
+   * follows this leader.
    */
   public Duration quorumSilentFor() {
     var answered = new TreeSet<PeerId>();
@@ -231,7 +267,10 @@ public final class FollowerTracker {
     return silence;
   }
 
-  /** The leader, and the followers that answer and wait for no snapshot. */
+  /**
+   * Returns the peers that could store a new entry now: the leader, and the followers that have
+   * answered within the maximum election timeout and are not waiting for a snapshot.
+   */
   public Set<PeerId> ableToAppend() {
     var peers = new TreeSet<>(Set.of(state.id()));
     silence()
@@ -246,12 +285,13 @@ public final class FollowerTracker {
   }
 
   /**
-   * Adapts the election timeout to the slowest follower, because the quorum may depend on that
-   * follower when others fail.
+   * Adapts the election timeout to the slowest voter, because the quorum may depend on that voter
+   * when other voters fail. Called on each heartbeat tick. For each voter that has answered since
+   * the previous tick, the length of its preceding silence is reported to {@link LeaderContact}.
    */
   public void adaptElectionTimeout() {
     var current = silence();
-    // No quorum depends on peers that are not voters.
+    // Ignore peers that are not voters, because no quorum depends on them.
     current.keySet().removeIf(follower -> !state.configuration().isVoter(follower));
     lastSilence.forEach(
         (follower, before) -> {

@@ -16,13 +16,18 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Sends a leader's heartbeats. A heartbeat is an {@code AppendEntries} message, which carries
- * entries only if the follower lacks some. Heartbeats keep the followers from starting an election
- * (§5.2). They are sent in numbered rounds, and the replies of a quorum to one round prove that
- * this peer was still the leader when the round began (thesis §6.2, §6.4).
+ * Sends a leader's heartbeats, which keep the followers from starting an election (§5.2). A
+ * heartbeat is an {@code AppendEntries} message, which carries entries only if the follower is
+ * missing some. Heartbeats are sent in numbered <em>rounds</em>. The replies of a quorum to one
+ * round prove that this peer was still the leader when the round started (thesis §6.2, §6.4).
  *
- * <p>The leader's timer calls {@link #sendPeriodic}. The other methods serve reads, slow links and
- * full mailboxes.
+ * <p>The leader's timer calls {@link #sendPeriodic}, which sends the <em>regular</em> heartbeat of
+ * each interval. The other methods send additional heartbeats: to confirm reads, to bypass large
+ * entries on a slow link, and to stay on time when the timer's message is delayed in a full
+ * mailbox.
+ *
+ * <p>A busy leader may <em>defer</em> its slowest followers, which then receive new entries only
+ * with the next heartbeat, so that they write fewer and larger batches (see {@link QuorumFirst}).
  */
 public final class HeartbeatSender {
   private final PeerContext context;
@@ -37,7 +42,9 @@ public final class HeartbeatSender {
   /** The last index of the log at the most recent regular heartbeat. */
   private LogIndex lastIndexAtRegularHeartbeat;
 
-  /** The last round that began before the most recent regular heartbeat. */
+  /**
+   * The number of the last heartbeat round that started before the most recent regular heartbeat.
+   */
   private long roundBeforeRegularHeartbeat;
 
   public HeartbeatSender(
@@ -75,7 +82,11 @@ public final class HeartbeatSender {
     sendRound(followers.all().keySet(), mayCoalesce);
   }
 
-  /** Sends each follower in {@code asked} the entries that it lacks, or else an empty message. */
+  /**
+   * Starts a heartbeat round. Each follower receives the missing entries that can be sent to it
+   * now. A follower in {@code asked} that receives no entries is sent an empty {@code
+   * AppendEntries} instead.
+   */
   private void sendRound(Set<PeerId> asked, boolean mayCoalesce) {
     followers.beginRound();
     if (asked.containsAll(followers.all().keySet())) {
@@ -94,14 +105,18 @@ public final class HeartbeatSender {
     rounds.updateConfirmed(state.configuration()); // The leader alone may be a quorum.
   }
 
-  /** Sends a round to all followers, for reads or new members. It does not replace a heartbeat. */
+  /**
+   * Sends an additional heartbeat round to all followers, to confirm reads or to reach new members.
+   * The round does not postpone the next heartbeat.
+   */
   void sendRound() {
     sendRound(followers.all().keySet(), /* mayCoalesce= */ false);
   }
 
   /**
-   * Sends a round only to the fastest followers that make up a quorum, if they are known. If one of
-   * these peers does not answer, the replies to the next heartbeat can confirm the round.
+   * Sends a heartbeat round only to the fastest followers that form a quorum with the leader, or to
+   * all followers if the fastest are not known yet. If one of these followers does not answer, the
+   * replies to the next heartbeat can confirm the round.
    */
   void sendRoundToFastestQuorum() {
     var fastest = rounds.fastestQuorum(state.configuration());
@@ -109,10 +124,11 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Sends a round to the followers that {@link QuorumFirst} does not defer, which are all followers
-   * unless the leader is busy. A round to a deferred follower would carry its entries, so each read
-   * would make that follower write. If an asked follower does not answer, the replies to the next
-   * heartbeat can confirm the round.
+   * Sends a heartbeat round to the followers that {@link QuorumFirst} does not defer, or to all
+   * followers if the remaining peers are not a quorum. Followers are deferred only while the leader
+   * is busy. A round to a deferred follower would carry the entries that the follower is missing,
+   * so each read would cause a disk write on that follower. If a follower that was asked does not
+   * answer, the replies to the next heartbeat can confirm the round.
    */
   void sendRoundWithoutDeferredFollowers() {
     var asked = new TreeSet<>(followers.all().keySet());
@@ -122,7 +138,10 @@ public final class HeartbeatSender {
     sendRound(isQuorum ? asked : followers.all().keySet(), /* mayCoalesce= */ false);
   }
 
-  /** Updates the bookkeeping that counts time in heartbeat intervals. */
+  /**
+   * Records that a heartbeat interval has passed, for the components that measure time in
+   * intervals: {@link QuorumFirst}, the snapshot transfers and {@link #keepsUp}.
+   */
   private void endInterval() {
     quorumFirst.intervalEnded(
         state.log().lastIndex().value() - lastIndexAtRegularHeartbeat.value());
@@ -152,7 +171,11 @@ public final class HeartbeatSender {
     outbox.sendNow(follower, replicator.appendEntries(LogPosition.ORIGIN, EntryBatch.EMPTY));
   }
 
-  /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */
+  /**
+   * Sends a heartbeat at once if one is overdue. The leader calls this method while it handles
+   * client requests, so that heartbeats leave on time even if the timer's message is waiting in a
+   * full mailbox.
+   */
   public void sendIfOverdue() {
     if (isOverdue()) {
       sendImmediately();
@@ -160,9 +183,9 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Returns whether a heartbeat interval has passed without a heartbeat. A leader that defers
-   * followers waits half an interval longer for its timer, because each heartbeat makes those
-   * followers write.
+   * Returns whether a heartbeat interval has passed without a heartbeat. A busy leader that defers
+   * followers (see {@link QuorumFirst}) waits half an interval longer for its timer, because each
+   * heartbeat causes a disk write on the deferred followers.
    */
   private boolean isOverdue() {
     var interval = context.settings().heartbeatInterval().toNanos();
@@ -171,9 +194,10 @@ public final class HeartbeatSender {
   }
 
   /**
-   * Whether a follower lags by at most about one heartbeat interval: it has answered the last round
-   * that began before the most recent regular heartbeat, and has all entries that were in the log
-   * at that heartbeat.
+   * Returns whether {@code follower} lags by at most about one heartbeat interval. This is the case
+   * if the follower has answered the last round that started before the most recent regular
+   * heartbeat, has all entries that were in the log at that heartbeat, and is not receiving a
+   * snapshot.
    */
   boolean keepsUp(PeerId follower) {
     return rounds.answeredBy(follower) >= roundBeforeRegularHeartbeat

@@ -15,8 +15,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Reads entries from the leader's journal for followers that are behind the log in memory. Each
- * such follower has one read in progress at most, and one page of entries in memory.
+ * Reads entries from the leader's journal for followers that need entries which the leader no
+ * longer keeps in memory. Such a follower can then catch up without a snapshot. The result of one
+ * read is called a <em>page</em>: a size-limited range of consecutive entries, from which {@link
+ * Replicator} sends as it does from the log in memory.
+ *
+ * <p>For each follower, at most one read is in progress and at most one page is kept in memory.
  */
 final class JournalPages {
   private final PeerContext context;
@@ -26,12 +30,18 @@ final class JournalPages {
   private final SortedMap<PeerId, PeerPersistence.Read> reads = new TreeMap<>();
 
   /**
-   * @param requested the index for which the page was read
-   * @param entries empty once all entries have been sent; heartbeats still need the last position
+   * A range of entries that was read from the journal for one follower.
+   *
+   * @param requested the index of the entry for which the page was read
+   * @param entries the entries of the page. Once all of them have been sent, they are discarded and
+   *     only the position of the last entry is kept, because heartbeats still need that position
    */
   private record Page(LogIndex requested, RaftLog entries) {}
 
-  /** The follower for which the entry at {@code index} was to be read. */
+  /**
+   * Identifies a journal read: the follower for which the read was started, and the index of the
+   * first entry that the follower needed.
+   */
   record Request(PeerId follower, LogIndex index) {}
 
   JournalPages(PeerContext context, RaftLog log, PeerEventWriter persistence) {
@@ -40,7 +50,10 @@ final class JournalPages {
     this.persistence = persistence;
   }
 
-  /** The leader's log or the follower's page, whichever knows the position at {@code index}. */
+  /**
+   * Returns the leader's in-memory log or the follower's page, whichever knows the term of the
+   * entry at {@code index}. Returns empty if neither does.
+   */
   Optional<RaftLog> logAt(PeerId follower, LogIndex index) {
     if (index.isAtLeast(log.base().index())) {
       return Optional.of(log);
@@ -50,14 +63,19 @@ final class JournalPages {
         .filter(page -> index.isAtLeast(page.base().index()) && page.lastIndex().isAtLeast(index));
   }
 
-  /** The leader's log or the follower's page, whichever has the entry at {@code index}. */
+  /**
+   * Returns the leader's in-memory log or the follower's page, whichever contains the entry at
+   * {@code index}. Returns empty if neither does.
+   */
   Optional<RaftLog> logWithEntry(PeerId follower, LogIndex index) {
     return logAt(follower, index.previous()).filter(found -> found.lastIndex().isAtLeast(index));
   }
 
   /**
-   * Starts to read the follower's next entries, unless they are in memory. At most two pages are in
-   * flight, because a restarted node catches up with all its groups at once.
+   * Starts to read the follower's next entries from the journal, unless they are already in memory
+   * or being read. No read starts while two pages are unacknowledged by the follower. This bounds
+   * the data in flight, which matters because a restarted node catches up in all its groups at
+   * once.
    */
   void readIfNeeded(PeerId follower, Progress progress) {
     var next = progress.next();
@@ -84,7 +102,10 @@ final class JournalPages {
     persistence.read(read);
   }
 
-  /** Records the result of a read, and returns its request; empty if it is no longer needed. */
+  /**
+   * Records the result of a journal read. If the read succeeded, its entries become the follower's
+   * page. Returns the request that the result answers, or empty if the result is no longer needed.
+   */
   Optional<Request> onRead(JournalRead result) {
     var request =
         reads.entrySet().stream()
@@ -103,8 +124,9 @@ final class JournalPages {
   }
 
   /**
-   * Two pages fill the in-flight window, unless the pages of all groups would exceed a quarter of
-   * the memory budget.
+   * Returns the maximum size of a page in bytes. The size is half of the follower's in-flight
+   * window, so that two pages fill the window. It is reduced if one page for each group on this
+   * node would exceed a quarter of the memory budget.
    */
   private long pageBytes() {
     return Math.min(

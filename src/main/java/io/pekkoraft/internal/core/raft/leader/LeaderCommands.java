@@ -24,8 +24,9 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends the commands of a leader's clients to the log, remembers which client waits for which
- * index, and sends each client the result when its entry has been applied (§5.3, §8).
+ * Handles client commands on the leader. This class appends each command to the log, remembers
+ * which client waits for which index, and sends the client the result when the entry has been
+ * applied (§5.3, §8). {@link CommandAdmission} decides whether a command is accepted.
  */
 public final class LeaderCommands {
   private final PeerContext context;
@@ -55,10 +56,11 @@ public final class LeaderCommands {
 
   /**
    * Appends a command to the log, and remembers the client until {@link #replyToClient} is called
-   * for its entry. If a limit forbids the command, the client receives an error at once.
+   * for its entry. If the command is rejected, for example because a limit is exceeded, the client
+   * receives an error at once.
    *
-   * @param successor the peer to which leadership is being transferred; empty if there is no
-   *     transfer
+   * @param successor the target of the current leadership transfer; empty if no transfer is in
+   *     progress
    */
   public void append(Propose<?> request, Optional<PeerId> successor) {
     append(
@@ -70,10 +72,11 @@ public final class LeaderCommands {
   }
 
   /**
-   * Appends an entry for a client if the limits allow it, and replies when the entry is applied.
+   * Appends an entry for a client's request and remembers the client, which receives its reply when
+   * the entry is applied. If the request is rejected, the client receives an error at once.
    *
-   * @param command null if the request has none
-   * @param newEntry creates the entry from the serialized command
+   * @param command the command in the request; null if the request carries no command
+   * @param newEntry creates the log entry from the serialized command
    */
   void append(
       Request<?> request,
@@ -83,7 +86,8 @@ public final class LeaderCommands {
       ReplyFactory reply) {
     try {
       admission.requireAccepting(successor);
-      // Checked before serialization, so that refusing is cheap under overload.
+      // Check the number of pending commands before serializing, so that rejecting a command is
+      // cheap under overload.
       pending.requireCapacityFor(0);
       var encoded = admission.encode(command);
       var entry = newEntry.apply(encoded.bytes());
@@ -107,14 +111,19 @@ public final class LeaderCommands {
   }
 
   /**
-   * Fails all pending commands, because none of them can be applied while this leader fails to
-   * apply a committed entry.
+   * Fails all pending commands with {@code OutcomeUnknown}. Called when this leader has failed to
+   * apply a committed entry, because it cannot apply any later command until that entry succeeds or
+   * is skipped.
    */
   public void applyFailed() {
     pending.abandon(admission.applyFailedError());
   }
 
-  /** Appends an entry that makes all peers skip the command that cannot be applied. */
+  /**
+   * Handles an operator's request to skip a command that cannot be applied, by appending an entry
+   * that makes all peers skip the command. The operator receives a reply when that entry is
+   * applied, or an error at once if the command must not be skipped.
+   */
   public void skip(SkipEntry request) {
     var index = request.index();
     try {
@@ -148,7 +157,10 @@ public final class LeaderCommands {
     return refusalReporter;
   }
 
-  /** Tells the waiting clients that the outcome is unknown, because this peer no longer leads. */
+  /**
+   * Fails all pending commands with {@code OutcomeUnknown}. Called when this peer stops leading,
+   * because the next leader may or may not commit the commands.
+   */
   public void abandon() {
     decoded.clear();
     pending.abandon(

@@ -31,18 +31,29 @@ import java.util.TreeSet;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Changes the members of the group (§6), one change at a time. New voters catch up with the log
- * before the leader appends the change, so that a slow new peer delays only the change itself
- * (thesis §4.2.1).
+ * Changes the members of the group on the leader (§6), one change at a time. New voters catch up
+ * with the log before the leader appends the change, so that a slow new peer delays only the change
+ * itself and not the commits of the group (thesis §4.2.1). In the diagram, C(old,new) is the joint
+ * configuration and C(new) is the final configuration.
  *
  * <pre>
  *   request ──▶ new voters catch up ─▶ C(old,new) ──▶ C(new) ──▶ reply, notify removed peers
  *                      │                    ▲
- *                      └─▶ refused          └── or a change that an earlier leader began
+ *                      └─▶ rejected         └── or a change that an earlier leader started
  * </pre>
+ *
+ * <p>As the leader's {@link KnownPeers}, this class also decides from which peers the leader
+ * accepts messages. For that purpose it records the <em>incarnation</em> of each follower, a random
+ * number that changes when the follower starts with an empty disk. The incarnations of voters are
+ * written into new configurations, so that a voter that has lost its data cannot count toward a
+ * quorum.
  */
 public final class LeaderMembership implements KnownPeers {
-  /** The slow rounds after which a new voter is refused, as in thesis §4.2.1. */
+  /**
+   * The number of slow catch-up rounds after which the leader rejects a new voter, as in thesis
+   * §4.2.1. A catch-up round replicates the log as it was when the round started, and is slow if it
+   * takes longer than an election timeout.
+   */
   private static final int MAX_CATCH_UP_ROUNDS = 10;
 
   private final PeerContext context;
@@ -58,7 +69,10 @@ public final class LeaderMembership implements KnownPeers {
 
   private Optional<ChangeMembership> currentChange = Optional.empty();
 
-  /** A request that came too early: see {@link #awaitsFirstReplies}. */
+  /**
+   * A request that arrived so soon after the election that the leader could not decide it yet, and
+   * that will be retried. See {@link #awaitsFirstReplies}.
+   */
   private Optional<ChangeMembership> deferred = Optional.empty();
 
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
@@ -96,8 +110,9 @@ public final class LeaderMembership implements KnownPeers {
     this.successors = successors;
     this.electedAtNanos = context.nanoTime();
     knownIncarnations.put(state.id(), state.incarnation());
-    // The previous leader may not have notified these peers. A replica that was moved away is
-    // deleted by its node, so it would not answer.
+    // Notify the peers that the latest change removed, because the previous leader may not have
+    // done so. Skip replicas that the placement driver has moved away, because their nodes delete
+    // them and they would not answer.
     state.membership().removedPeers().stream()
         .filter(removed -> !removed.equals(state.id()) && !context.isMoving(removed))
         .forEach(this::notifyRemovedPeer);
@@ -108,7 +123,8 @@ public final class LeaderMembership implements KnownPeers {
   public void request(ChangeMembership request) {
     try {
       requireNoChangeOrTransfer();
-      // Checked before any peer has to catch up.
+      // Check the quorum now, so that an impossible change is rejected before any peer has to catch
+      // up.
       requireQuorum(nextConfiguration(request), request.change().addedVoters());
       currentChange = Optional.of(request);
       for (var newVoter : request.change().addedVoters()) {
@@ -134,9 +150,10 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Returns whether this leader is so new that it cannot judge a change yet, because it has not
-   * committed an entry of its term, or does not know which followers are available. A client may
-   * well request a change at that moment, for example to remove the former leader after a transfer.
+   * Returns whether this leader is so new that it cannot decide on a change yet, because it has not
+   * committed an entry of its term or does not know which voters are available. This state lasts
+   * for at most one election timeout. Requests at that moment are common, for example to remove the
+   * former leader after a leadership transfer.
    */
   private boolean awaitsFirstReplies() {
     var age = context.nanoTime() - electedAtNanos;
@@ -176,11 +193,11 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Refuses a change if the peers that currently answer would not be a quorum of the new
-   * configuration.
+   * Rejects a change if the peers that currently answer would not be a quorum of the configuration
+   * {@code next}.
    *
-   * @param newVoters the peers being added, which count as answering, because the change only takes
-   *     place once they have caught up
+   * @param newVoters the peers that are being added. They count as answering, because the change is
+   *     appended only after they have caught up
    */
   private void requireQuorum(Configuration next, Set<PeerId> newVoters) {
     var answering = new TreeSet<>(followers.recentlyHeard());
@@ -214,7 +231,7 @@ public final class LeaderMembership implements KnownPeers {
         context.settings().limits().catchUpTimeout().toNanos());
   }
 
-  // New voters catch up.
+  // Waiting for new voters to catch up.
 
   public void checkCatchUp() {
     if (!catchingUp.isEmpty()) {
@@ -244,8 +261,9 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Appends the configuration that begins the change. Other voters may have failed while the new
-   * ones caught up, so the quorum is checked again.
+   * Appends the first configuration entry of the requested change, or rejects the request. The
+   * quorum is checked again, because other voters may have failed while the new voters were
+   * catching up.
    */
   private void appendChange() {
     try {
@@ -268,8 +286,9 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Checks one new voter. A learner may have lost its disk since its last reply, so its progress
-   * only counts once the learner has answered a round that began after the request.
+   * Returns whether a new voter has caught up, needs more time or is too slow. A learner that is
+   * being promoted may have lost its disk since its last reply, so a new voter's progress counts
+   * only once it has answered a heartbeat round that started after the request.
    */
   private Verdict verdict(PeerId newVoter, CatchUpMonitor monitor) {
     var hasAnswered = followers.rounds().answeredBy(newVoter) >= requiredRound;
@@ -292,7 +311,7 @@ public final class LeaderMembership implements KnownPeers {
     completeRequest(StatusReply.error(reason));
   }
 
-  // The change is in the log.
+  // Appending and committing the change.
 
   private void append(Configuration configuration) {
     var before = state.configuration();
@@ -310,8 +329,9 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Takes the next step of the change if the commit index allows it: appends C(new), or replies to
-   * the client.
+   * Takes the next step of the membership change if the commit index allows it. Appends the final
+   * configuration C(new) once the joint configuration is committed, and replies to the client once
+   * C(new) is committed.
    */
   public void continueChange() {
     retryDeferred();
@@ -337,7 +357,10 @@ public final class LeaderMembership implements KnownPeers {
     currentChange = Optional.empty();
   }
 
-  /** Whether the leader is no longer a voter and the configuration without it is committed. */
+  /**
+   * Returns whether this leader must step down, because a configuration in which it is not a voter
+   * is committed. The leader first has to commit an entry of its own term.
+   */
   public boolean mustStepDown() {
     return state.membership().mustStepDown(state.id(), state.log().committed())
         && state.log().committed().isAtLeast(replicator.firstOwnIndex());
@@ -345,7 +368,10 @@ public final class LeaderMembership implements KnownPeers {
 
   // The peers whose messages the leader accepts.
 
-  /** Includes peers that are being added, and removed peers that have not been notified yet. */
+  /**
+   * Returns whether {@code other} is in the configuration, is being added, or has been removed but
+   * is still being notified of its removal.
+   */
   @Override
   public boolean isMember(PeerId other) {
     return state.configuration().contains(other) || followers.contains(other);
@@ -357,10 +383,12 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Records the incarnation under which a follower first answers this leader. This incarnation may
-   * not be in the log yet.
+   * Checks the incarnation of the sender of {@code reply}. Also records the incarnation under which
+   * a follower first answers this leader, because the configuration in the log may not contain that
+   * incarnation yet.
    *
-   * @return false if {@code reply} comes from another incarnation than the recorded one
+   * @return false if {@code reply} comes from another incarnation than the one in the configuration
+   *     or the one that this leader has recorded
    */
   @Override
   public boolean checkIncarnation(Reply reply) {
@@ -376,10 +404,10 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Whether {@code reply} may determine the recorded incarnation of a follower. The reply must
-   * answer an {@code AppendEntries} that was sent since replication to the follower last started.
-   * Other replies, such as those to snapshot chunks, may be delayed messages of an earlier
-   * incarnation.
+   * Returns whether the leader may record the incarnation in {@code reply} as the follower's
+   * incarnation. The reply must answer an {@code AppendEntries} that was sent since replication to
+   * the follower last started. Other replies, such as replies to snapshot chunks, may be delayed
+   * messages from an earlier incarnation.
    */
   private boolean isCurrentAppendReply(Reply reply) {
     return reply instanceof AppendAccepted accepted
@@ -389,9 +417,11 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Admits a peer that belongs to no group, if it is being added or is a learner.
+   * Lets the sender of a discovery request, which belongs to no group yet, join this group if it is
+   * being added as a voter or is a learner. If a new voter has changed its incarnation while
+   * catching up, the membership change fails.
    *
-   * @return whether the peer is admitted
+   * @return true if the sender is admitted
    */
   @Override
   public boolean admit(DiscoverGroup request) {
@@ -412,9 +442,9 @@ public final class LeaderMembership implements KnownPeers {
     if (!catchingUp.containsKey(from) && !state.configuration().isLearner(from)) {
       return false;
     }
-    // The sender's log is empty, so any progress that the leader has recorded belongs to an earlier
-    // incarnation. That incarnation is missing from knownIncarnations if it has only answered
-    // snapshot chunks.
+    // Restart replication if the leader has recorded progress for an earlier incarnation, because
+    // the sender's log is now empty. The earlier incarnation is missing from knownIncarnations if
+    // it has answered only snapshot chunks.
     if (!hasSameIncarnation
         || !knownIncarnations.containsKey(from) && followers.match(from).isAfter(LogIndex.ZERO)) {
       knownIncarnations.remove(from);
@@ -424,7 +454,8 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * Adds the incarnations of voters. Learners have no vote, so their incarnations do not matter.
+   * Returns {@code configuration} with the incarnations that this leader has recorded for its
+   * voters. Learners have no vote, so their incarnations are not added.
    */
   private Configuration withKnownIncarnations(Configuration configuration) {
     var voters = new TreeMap<>(knownIncarnations);
@@ -432,7 +463,7 @@ public final class LeaderMembership implements KnownPeers {
     return configuration.withIncarnations(voters);
   }
 
-  // Removed peers.
+  // Notifying removed peers.
 
   private void notifyRemovedPeer(PeerId removed) {
     if (!followers.contains(removed)) {
@@ -445,7 +476,8 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   /**
-   * The reply may show that a removed peer knows of its removal, or that a new voter has caught up.
+   * Handles a follower's acknowledgment. Stops replicating to a removed peer if the reply shows
+   * that the peer knows of its removal, and checks whether the new voters have caught up.
    */
   public void onAppendAccepted(AppendAccepted reply) {
     if (removedPeers.containsKey(reply.from())
@@ -471,7 +503,11 @@ public final class LeaderMembership implements KnownPeers {
     replicator.stopReplication(other);
   }
 
-  /** Fails the waiting requests, because this peer no longer leads. */
+  /**
+   * Fails the pending membership requests, because this peer no longer leads. A request whose
+   * change is already in the log fails with {@code OutcomeUnknown}, and any other request fails
+   * with {@code NotLeader}.
+   */
   public void abandon() {
     deferred.ifPresent(
         request ->

@@ -4,7 +4,11 @@ import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import java.util.function.Supplier;
 
-/** The parts of a leader, which exist for one term. This class only creates and holds them. */
+/**
+ * Creates and holds the components of the leader role, which last for one term. The role class
+ * {@code Leader} and the leader's {@linkplain PeerFeature features} obtain the components from this
+ * record, which has no logic of its own.
+ */
 public record LeaderParts(
     Replicator replicator,
     HeartbeatSender heartbeats,
@@ -16,9 +20,10 @@ public record LeaderParts(
     TransferTargets successors) {
 
   /**
-   * Creates the parts for a peer that has just won an election.
+   * Creates the components for a peer that has just won an election.
    *
-   * @param features returns the leader's features, which are created after its parts
+   * @param features supplies the leader's features. A supplier is needed because the features are
+   *     created after the components
    */
   public static LeaderParts of(Peer peer, Supplier<PeerFeature> features) {
     var context = peer.context();

@@ -20,19 +20,26 @@ import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The reads of a leader's clients and of its followers (thesis §6.4). Reads that the leader can't
- * answer at once wait until a quorum has answered a heartbeat round that began after the reads had
- * arrived. This proves that no newer leader had been elected when the reads arrived.
+ * Serves reads on the leader, both for its own clients and for followers that request a read index
+ * (thesis §6.4).
+ *
+ * <p>A leader may have been deposed without knowing it, and would then return stale data. A read
+ * that the leader cannot answer at once therefore waits until a quorum has answered a heartbeat
+ * round that started after the read arrived. The replies prove that no newer leader had been
+ * elected when the read arrived. One round confirms all reads that were waiting for it.
  */
 public final class LeaderReads {
-  /** The maximum number of unconfirmed rounds for reads. Further reads wait for a later round. */
+  /**
+   * The maximum number of unconfirmed heartbeat rounds that were started for reads. At this limit,
+   * further reads wait for a later round.
+   */
   private static final int MAX_ROUNDS_IN_FLIGHT = 4;
 
   /**
-   * If a round and the one before it together serve at least this many reads, the round may be sent
-   * to only as many followers as a quorum needs, which saves CPU time. Under a lower load, a round
-   * is sent to all followers that are not deferred, because latency then matters more, and the
-   * fastest replies confirm the round.
+   * The load at which a heartbeat round for reads is sent only to as many followers as a quorum
+   * needs, which saves CPU time. The load is the number of reads in this round and the previous
+   * round together. Under a lower load, latency matters more, so the round is sent to all followers
+   * that {@code QuorumFirst} does not defer, and the fastest replies confirm it.
    */
   private static final int MIN_READS_FOR_QUORUM_ONLY = 16;
 
@@ -49,10 +56,10 @@ public final class LeaderReads {
   private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS_IN_FLIGHT);
   private final LeaderLease lease;
 
-  /** Whether a follower's {@code ReadIndexRequest} waits for the next round. */
+  /** True if a follower's {@code ReadIndexRequest} is waiting for the next heartbeat round. */
   private boolean isFollowerWaiting;
 
-  /** The number of reads for which the last round was begun. */
+  /** The number of reads for which the previous heartbeat round was started. */
   private int previousRoundReads;
 
   private sealed interface Waiting {}
@@ -88,8 +95,8 @@ public final class LeaderReads {
   }
 
   /**
-   * Whether the leader should check for a due heartbeat before it handles a read. The check costs
-   * more than adding a read to the next round, so most of those reads skip it.
+   * Returns whether the leader should check for an overdue heartbeat before it handles a read. The
+   * check costs more than adding a read to the next round, so most linearizable reads skip it.
    */
   public boolean needsHeartbeatCheck(ReadConsistency consistency) {
     return !(consistency instanceof ReadConsistency.Linearizable)
@@ -98,11 +105,12 @@ public final class LeaderReads {
   }
 
   /**
-   * Whether a read with this consistency can be answered at once from the current state.
+   * Returns whether a read with this consistency can be answered at once from the current state,
+   * without a heartbeat round.
    *
-   * @param successorMayTakeOver whether another peer may take over through a leadership transfer.
-   *     The lease is then not safe, because followers vote in a transfer despite their lease
-   *     promise
+   * @param successorMayTakeOver true if another peer may become the leader through a leadership
+   *     transfer. The leader's lease is then not safe, because followers vote for a transfer target
+   *     even though they have promised not to vote during the lease
    */
   public boolean isFreshEnough(ReadConsistency consistency, boolean successorMayTakeOver) {
     var applied = applier.lastApplied();
@@ -123,14 +131,22 @@ public final class LeaderReads {
         && lease.isValidAfter(context.nanoTime() - confirmedRoundStart);
   }
 
-  /** The commit index is a read index for the confirmed round, once it is of this term (§8). */
+  /**
+   * Records that the commit index covers all writes that completed before the last confirmed
+   * heartbeat round started. Reads that accept a stale state use this record to determine the age
+   * of the state. Nothing is recorded until an entry of this leader's term is committed, because
+   * the commit index may be outdated until then (§8).
+   */
   private void recordFreshness() {
     if (state.log().committed().isAtLeast(firstOwnIndex)) {
       replies.confirmed(rounds.confirmedRoundStart(), state.log().committed());
     }
   }
 
-  /** Lets a client's read wait for the next round, or refuses it if too many reads wait. */
+  /**
+   * Queues a client's read for the next heartbeat round, or rejects the read if too many reads are
+   * pending.
+   */
   public void add(ReadRequest<?> read) {
     if (isFull()) {
       replies.refuseAsOverloaded(read);
@@ -139,7 +155,10 @@ public final class LeaderReads {
     }
   }
 
-  /** Drops the request if too many reads wait. The follower repeats it. */
+  /**
+   * Queues a follower's request for a read index for the next heartbeat round. If too many reads
+   * are pending, the request is dropped, and the follower resends it later.
+   */
   public void onReadIndexRequest(ReadIndexRequest request) {
     if (!isFull()) {
       isFollowerWaiting = true;
@@ -152,12 +171,15 @@ public final class LeaderReads {
     context.requestFlush();
   }
 
-  /** Begins a round if reads wait for one. */
+  /**
+   * Starts a heartbeat round if reads are waiting for one and the limit of rounds in flight allows
+   * it.
+   */
   public void beginRound() {
     if (reads.needsRound()) {
       var earlierRound = rounds.last();
-      // A follower that waits for a read index also needs the commit index, which the round's
-      // messages carry. The round is then sent to all followers.
+      // If a follower is waiting for a read index, send the round to all followers. That follower
+      // also needs the commit index, which the round's messages carry.
       if (isFollowerWaiting) {
         heartbeats.sendRound();
       } else if (previousRoundReads + reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY) {
@@ -175,7 +197,10 @@ public final class LeaderReads {
     }
   }
 
-  /** Answers the reads whose round is confirmed and whose entries are applied. */
+  /**
+   * Answers the reads whose heartbeat round a quorum has confirmed and whose read index is applied.
+   * Then starts the next round if more reads are waiting.
+   */
   public void answer() {
     reads.confirmed(rounds.confirmed(), state.log().committed().max(firstOwnIndex));
     reads.applied(
@@ -196,14 +221,15 @@ public final class LeaderReads {
         request.from(), new ReadIndexReply(state.id(), state.term(), request.number(), index));
   }
 
-  /** Refuses all reads, because this peer no longer leads. */
+  /** Rejects all pending reads with {@code NotLeader}, because this peer no longer leads. */
   public void abandon() {
     recordFreshness();
     refuse(new NotLeader(Optional.empty()));
   }
 
   /**
-   * Refuses all pending reads of clients with {@code reason}, and drops the requests of followers.
+   * Rejects all pending reads of clients with {@code reason}, and drops the pending read index
+   * requests of followers.
    */
   public void refuse(RaftException reason) {
     reads.abandon(

@@ -15,9 +15,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Tells the journals of a group which entries to retain after a snapshot: those that some peer
- * lacks. The followers retain them too, because one of them may be the leader when that peer
- * returns.
+ * Decides which log entries the journals of a group retain although a snapshot already includes
+ * them. An entry is retained, up to the size limit {@code keep-size}, while any peer is still
+ * missing it. A peer that was down briefly can then catch up from the log instead of receiving a
+ * whole snapshot.
+ *
+ * <p>The followers retain these entries too, because one of them may be the leader when the lagging
+ * peer returns. The leader sends them {@link ReleaseLog} once all peers have stored the entries.
+ *
+ * <p>The leader also <em>pins</em> the entries that a follower will need after the snapshot that it
+ * is receiving. Pinned entries may exceed {@code keep-size}, up to a separate limit.
  */
 final class LeaderRetention {
   private final PeerContext context;
@@ -28,15 +35,18 @@ final class LeaderRetention {
   private final SortedMap<PeerId, Progress> followers;
 
   /**
-   * For each follower that catches up from a snapshot, the index after which it needs the log.
-   * Without these entries it would need another snapshot, and might never catch up.
+   * For each follower that is catching up from a snapshot, the index after which the journal
+   * retains the entries for that follower. Without these entries the follower would need another
+   * snapshot, and might never catch up.
    */
   private final SortedMap<PeerId, LogIndex> pins = new TreeMap<>();
 
   private LogIndex released = LogIndex.ZERO;
 
   /**
-   * @param followers a view of the followers' current progress
+   * Creates the retention state for a new leader.
+   *
+   * @param followers a live view of the replication progress of each follower
    */
   LeaderRetention(
       PeerContext context,
@@ -54,9 +64,10 @@ final class LeaderRetention {
   }
 
   /**
-   * Pins the entries after the snapshot in effect, until the follower has reached the log in
-   * memory. A snapshot of one chunk pins nothing: sending another one costs less than a log beyond
-   * {@code keep-size}.
+   * Makes the journal retain the entries after the current snapshot until {@code follower} has
+   * caught up with the leader's in-memory log. Nothing is pinned if the snapshot fits into one
+   * chunk and no on-disk data has to be copied, because sending another such snapshot costs less
+   * than retaining entries beyond {@code keep-size}.
    */
   void pin(PeerId follower) {
     if (snapshots.mayTakeLong()) {
@@ -70,10 +81,14 @@ final class LeaderRetention {
     pins.remove(follower);
   }
 
-  /** Releases the entries that the followers have received since the last call. */
+  /**
+   * Lets the journals discard the entries that all peers have stored, and advances or removes the
+   * pins of followers that have made progress.
+   */
   void update() {
     var base = state.log().base().index();
-    // A follower that copies its data is offered the newest snapshot, so its pin moves on.
+    // A follower that is copying its on-disk data from another node is always offered the newest
+    // snapshot, so its pin advances to the index of that snapshot.
     pins.replaceAll(
         (follower, index) ->
             index.max(followers.get(follower).match()).max(snapshots.indexSentTo(follower)));
@@ -86,7 +101,8 @@ final class LeaderRetention {
     for (var progress : followers.values()) {
       storedByAll = storedByAll.min(progress.match());
     }
-    // The followers get one message for each snapshot, not for each heartbeat.
+    // Release entries only if a snapshot includes some that are not released yet, so that the
+    // followers normally receive one message per snapshot and not one per heartbeat.
     if (storedByAll.min(state.log().compacted()).isAfter(released)) {
       released = storedByAll;
       var release = new ReleaseLog(state.id(), state.term(), released);

@@ -16,7 +16,12 @@ import io.pekkoraft.protocol.SessionId;
 import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Appends the session requests of a leader's clients to the log (thesis §6.3). */
+/**
+ * Converts the session requests of a leader's clients into log entries, and appends them through
+ * {@link LeaderCommands}. A client session ensures that a retried command is applied only once
+ * (thesis §6.3). A request opens a session, keeps it alive, closes it, or proposes a command within
+ * it.
+ */
 public final class LeaderSessions {
   private final PeerContext context;
   private final PeerState state;
@@ -29,8 +34,11 @@ public final class LeaderSessions {
   }
 
   /**
-   * @param successor the peer to which leadership is being transferred; empty if there is no
-   *     transfer
+   * Appends the entry for a session request. The client receives a reply when the entry is applied,
+   * or an error at once if the request is rejected.
+   *
+   * @param successor the target of the current leadership transfer; empty if no transfer is in
+   *     progress
    */
   public void append(SessionRequest<?> request, Optional<PeerId> successor) {
     commands.append(

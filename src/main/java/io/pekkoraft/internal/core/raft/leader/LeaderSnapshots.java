@@ -32,12 +32,15 @@ import java.util.TreeSet;
 import org.slf4j.event.Level;
 
 /**
- * Sends snapshots to followers whose next entries the leader has discarded (§7). Each follower
- * receives one snapshot at a time, in chunks that the {@code SnapshotReader} actor reads from disk.
+ * Sends snapshots to followers that need entries which the leader has already discarded (§7). Each
+ * follower has at most one snapshot transfer at a time. The snapshot is sent in chunks, which the
+ * {@code SnapshotReader} actor reads from disk.
  *
- * <p>A follower whose data is on disk may first have to copy it from another node. The leader takes
- * no part in that. It only goes on offering its newest snapshot, so the log need not be kept for
- * the whole copy.
+ * <p>If the state machine keeps its data on disk, as the event store does, the snapshot does not
+ * contain that data. The follower may then have to <em>copy</em> the data from another node before
+ * it can install a snapshot. This class takes no part in the copy. It only keeps offering the
+ * leader's newest snapshot, so the leader does not have to retain its log for the whole duration of
+ * the copy.
  */
 public final class LeaderSnapshots {
   private final PeerContext context;
@@ -56,7 +59,10 @@ public final class LeaderSnapshots {
    */
   private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
-  /** The followers that copy their data, and have not yet caught up with its source. */
+  /**
+   * The followers that are copying their on-disk data from another node and have not caught up with
+   * that node yet.
+   */
   private final SortedSet<PeerId> copying = new TreeSet<>();
 
   private long lastTransferNumber;
@@ -84,8 +90,8 @@ public final class LeaderSnapshots {
   }
 
   /**
-   * Whether the snapshot includes an applied entry. If not, the peer takes one for the next
-   * attempt.
+   * Returns whether the current snapshot includes the applied entry at {@code index}. If it does
+   * not, the peer starts to take a new snapshot if possible, so that a later attempt can succeed.
    */
   boolean ensureIncludes(LogIndex index) {
     var isIncluded = snapshots.includes(index);
@@ -95,7 +101,10 @@ public final class LeaderSnapshots {
     return isIncluded;
   }
 
-  /** Whether a transfer that begins now may have more than one chunk, or need a copy. */
+  /**
+   * Returns whether a snapshot transfer that starts now may take long, because the snapshot has
+   * more than one chunk or the follower may have to copy on-disk data from another node.
+   */
   boolean mayTakeLong() {
     var chunkBytes = context.settings().limits().snapshotTransfer().chunkBytes();
     return hasDataOnDisk()
@@ -106,7 +115,10 @@ public final class LeaderSnapshots {
     return context.diskState().isPresent();
   }
 
-  /** The last index of the snapshot that is being sent; zero if there is none. */
+  /**
+   * Returns the last index that the snapshot being sent to {@code follower} includes, or zero if no
+   * snapshot is being sent to that follower.
+   */
   LogIndex indexSentTo(PeerId follower) {
     return isSendingTo(follower) ? senders.get(follower).meta().position().index() : LogIndex.ZERO;
   }
@@ -175,9 +187,11 @@ public final class LeaderSnapshots {
   }
 
   /**
-   * Handles a follower's progress report.
+   * Handles a follower's reply to a snapshot chunk, and sends further chunks if the transfer is not
+   * complete.
    *
-   * @return the last index of the snapshot if the follower has installed it
+   * @return the last index that the snapshot includes if the follower has installed it; otherwise
+   *     empty
    */
   Optional<LogIndex> onInstallSnapshotReply(InstallSnapshotReply reply) {
     var sender = senders.get(reply.from());
@@ -194,7 +208,9 @@ public final class LeaderSnapshots {
     if (decision == Decision.BEHIND) {
       copying.remove(reply.from());
     } else if (decision == Decision.COPYING && copying.add(reply.from())) {
-      // The copy has all applied entries, which the follower need not get from the log again.
+      // Take a new snapshot to offer. The follower's copy of the data contains the changes of all
+      // entries that are applied so far, so the follower need not receive these entries from the
+      // log again.
       snapshots.renew();
     }
     sendNextChunks(reply.from(), sender);
@@ -202,17 +218,20 @@ public final class LeaderSnapshots {
   }
 
   /**
-   * The fraction of a snapshot that a follower has written, from 0 to 1. It is 0 if none is being
-   * sent, and with data on disk, whose snapshot is only an offer.
+   * Returns the fraction of the snapshot that {@code follower} has written, from 0 to 1. Returns 0
+   * if no snapshot is being sent to the follower. Also returns 0 if the state machine keeps its
+   * data on disk, because its snapshot does not contain the data and so does not show the
+   * follower's progress.
    */
   double progress(PeerId follower) {
     return isSendingTo(follower) && !hasDataOnDisk() ? senders.get(follower).progress() : 0;
   }
 
   /**
-   * Whether a transfer waits for work that shows no progress, and takes long for a large state:
-   * this leader reads the snapshot, or the follower loads it or copies its data. A follower answers
-   * only while its copy has no problem.
+   * Returns whether the transfer to {@code follower} is waiting for disk work that reports no
+   * progress and can take long for a large state. Either this leader is reading the snapshot, or
+   * the follower is loading the snapshot or copying its on-disk data from another node. A follower
+   * whose copy has a problem stops answering, and then no longer counts as waiting.
    */
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);
@@ -226,8 +245,9 @@ public final class LeaderSnapshots {
   }
 
   /**
-   * How long a follower has not answered its transfer, for example for lack of disk space. The
-   * leader keeps its log for the transfer, so it must not wait forever.
+   * Returns how long {@code follower} has not answered its snapshot transfer, for example because
+   * it is out of disk space. Returns zero if there is no transfer. The leader retains log entries
+   * for each transfer, so it aborts a transfer that remains unanswered for too long.
    */
   Duration unansweredFor(PeerId follower) {
     var sender = senders.get(follower);
@@ -256,7 +276,11 @@ public final class LeaderSnapshots {
         });
   }
 
-  /** A follower that has stopped answering keeps its transfer, which then expires. */
+  /**
+   * Restarts the transfer to a follower that is copying its on-disk data, if the leader has taken a
+   * newer snapshot and the follower has answered the current offer by postponing it. A follower
+   * that has not answered keeps its old transfer, so that the transfer eventually times out.
+   */
   private void offerNewest(PeerId follower) {
     var sender = senders.get(follower);
     var newest = snapshots.inEffect().orElseThrow();

@@ -26,7 +26,16 @@ import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Transfers leadership to another peer, one transfer at a time (thesis §3.10). */
+/**
+ * Transfers leadership from this leader to another voter, the <em>transfer target</em> ({@code
+ * successor} in the code), one transfer at a time (thesis §3.10). A transfer is requested by an
+ * operator, or started by the leader itself, for example before it stops. The group then does not
+ * have to wait for an election timeout.
+ *
+ * <p>During a transfer, the leader accepts no commands and brings the target's log up to date. It
+ * then sends {@code TimeoutNow}, which makes the target start an election at once. The leader
+ * aborts a transfer that takes longer than an election timeout.
+ */
 public final class LeadershipTransfer {
   private final PeerContext context;
   private final PeerState state;
@@ -40,7 +49,7 @@ public final class LeadershipTransfer {
   private Optional<PendingTransfer> currentTransfer = Optional.empty();
 
   /**
-   * Whether this leader has sent {@code TimeoutNow} in any transfer. The receiver may still win an
+   * True if this leader has sent {@code TimeoutNow} in any transfer. The receiver may still win an
    * election, even if the transfer has timed out.
    */
   private boolean timeoutNowSent;
@@ -71,14 +80,14 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Whether a successor may take over: a transfer is under way, or an earlier transfer has timed
-   * out after {@code TimeoutNow} was sent.
+   * Returns whether a transfer target may become the leader at any moment, because a transfer is in
+   * progress or an earlier transfer timed out after {@code TimeoutNow} was sent.
    */
   public boolean successorMayTakeOver() {
     return isUnderWay() || timeoutNowSent;
   }
 
-  /** The successor while a transfer is under way. */
+  /** Returns the target of the current transfer, or empty if no transfer is in progress. */
   public Optional<PeerId> successor() {
     return currentTransfer.map(pending -> pending.to);
   }
@@ -126,8 +135,8 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Replies at once if the transfer has ended with an error. Otherwise the reply waits for the
-   * result of the successor's election.
+   * Replies to a transfer request. An error is sent at once. After a successful transfer, the reply
+   * waits for the result of the target's election.
    */
   private void reply(TransferLeadership request, StatusReply<PeerId> result) {
     if (result.isSuccess()) {
@@ -147,8 +156,8 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Transfers leadership before the leader is stopped. Replies when the transfer has ended, or at
-   * once if there is no successor.
+   * Transfers leadership before the leader is stopped. Replies when the transfer has completed or
+   * failed, or at once if no peer is a suitable target.
    */
   public void prepareToStop(PrepareToStop request) {
     if (currentTransfer.isEmpty()) {
@@ -163,9 +172,9 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Starts a transfer on the leader's own initiative, unless a transfer is under way.
+   * Starts a transfer on the leader's own initiative, unless a transfer is already in progress.
    *
-   * @param successor empty if there is none, and then nothing happens
+   * @param successor the transfer target. If empty, no transfer is started
    */
   public void start(Optional<PeerId> successor, Cause cause) {
     if (currentTransfer.isEmpty() && successor.isPresent()) {
@@ -181,9 +190,10 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Asks the successor to take over once it has the whole log. The leader also waits until it has
-   * applied all entries, so that its clients receive their results. A leader that cannot apply an
-   * entry does not wait for that, because its clients have already received an error.
+   * Sends {@code TimeoutNow} to the transfer target once the target has the whole log. The leader
+   * also waits until it has applied all entries, so that its clients receive their results. A
+   * leader that cannot apply an entry skips this wait, because its clients have already received an
+   * error.
    */
   public void transferIfReady() {
     var pending = currentTransfer.orElse(null);
@@ -202,8 +212,9 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Asks the best successor to take over, if it has the whole log, so that the group does not wait
-   * for an election timeout. Called when this leader steps down because it is no longer a voter.
+   * Sends {@code TimeoutNow} to the best transfer target if that peer has the whole log, so that
+   * the group does not wait for an election timeout. Called when this leader steps down because it
+   * is no longer a voter.
    */
   public void sendTimeoutNowToBestSuccessor() {
     successors
@@ -212,7 +223,7 @@ public final class LeadershipTransfer {
         .ifPresent(best -> outbox.sendNow(best, new TimeoutNow(state.id(), state.term())));
   }
 
-  /** Ends a transfer that has taken longer than an election timeout. */
+  /** Aborts the current transfer if it has taken longer than the maximum election timeout. */
   public void giveUpIfTimedOut() {
     var limit = leaderContact.electionTimeout().max();
     var pending = currentTransfer.orElse(null);
@@ -224,14 +235,18 @@ public final class LeadershipTransfer {
   }
 
   /**
-   * Records that no quorum answers. The successor may not have received {@code TimeoutNow}, so the
-   * transfer is not reported as completed when this leader steps down.
+   * Records that the leader has lost contact with its quorum. The transfer target may not have
+   * received {@code TimeoutNow}, so the transfer is not reported as completed when this leader
+   * steps down.
    */
   public void quorumLost() {
     currentTransfer.ifPresent(PendingTransfer::quorumLost);
   }
 
-  /** Ends the transfer, because this peer no longer leads. */
+  /**
+   * Reports the outcome of the current transfer, because this peer no longer leads. The transfer
+   * counts as completed if {@code TimeoutNow} was sent, and as superseded otherwise.
+   */
   public void abandon() {
     currentTransfer.ifPresent(
         pending -> {
@@ -245,7 +260,7 @@ public final class LeadershipTransfer {
         new LeadershipTransferEnded(state.group(), state.id(), state.term(), pending.to, outcome));
   }
 
-  /** A transfer that is under way, and the clients that wait for its result. */
+  /** A transfer that is in progress, and the callbacks of the clients that wait for its result. */
   private static final class PendingTransfer {
     private final PeerId to;
     private final long beganAt;
@@ -253,7 +268,9 @@ public final class LeadershipTransfer {
     private boolean timeoutNowSent;
 
     /**
-     * @param beganAt when the transfer began, in nanoseconds
+     * Creates a transfer to the peer {@code to}.
+     *
+     * @param beganAt the time at which the transfer started, in nanoseconds
      */
     PendingTransfer(PeerId to, long beganAt) {
       this.to = to;
@@ -261,7 +278,10 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * @param limit the election timeout, within which the successor did not take over
+     * Fails the waiting clients because the transfer has timed out. If {@code TimeoutNow} was sent,
+     * the error is {@code OutcomeUnknown}, because the target may still take over.
+     *
+     * @param limit the election timeout within which the target did not take over
      */
     void timedOut(Duration limit) {
       var failure =
@@ -280,7 +300,10 @@ public final class LeadershipTransfer {
                           + " again.")));
     }
 
-    /** Counts {@code TimeoutNow} as not sent, because it may not have reached the successor. */
+    /**
+     * Treats {@code TimeoutNow} as not sent, because the message may not have reached the transfer
+     * target.
+     */
     void quorumLost() {
       timeoutNowSent = false;
     }

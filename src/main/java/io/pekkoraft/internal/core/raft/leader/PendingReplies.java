@@ -12,8 +12,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The clients that wait for a leader to apply their entries. An instance belongs to one leader in
- * one term, so a client never receives the result of another leader's entry at the same index.
+ * The clients that wait for a leader to apply their entries, in log order. {@link LeaderCommands}
+ * uses this queue to send each result to the right client, and to limit the number and total size
+ * of pending commands. An instance belongs to one leader in one term, so a client never receives
+ * the result of another leader's entry at the same index.
  */
 final class PendingReplies {
   private final Proposals limits;
@@ -23,7 +25,10 @@ final class PendingReplies {
   private record Waiting(
       LogIndex index, int size, ActorRef<StatusReply<Object>> replyTo, ReplyFactory replyFactory) {}
 
-  /** Converts the outcome of the entry at an index into the reply. */
+  /**
+   * Converts the outcome of an applied entry into the reply for the client that waits for the
+   * entry.
+   */
   @FunctionalInterface
   interface ReplyFactory {
     StatusReply<Object> create(LogIndex index, Outcome outcome);
@@ -34,7 +39,10 @@ final class PendingReplies {
   }
 
   /**
-   * @throws Overloaded when a command of {@code size} bytes would exceed the limits
+   * Checks that one more command of {@code size} bytes fits within the limits on the number and
+   * total size of pending commands.
+   *
+   * @throws Overloaded if the command would exceed a limit
    */
   void requireCapacityFor(int size) {
     if (waiting.size() >= limits.maxPending()) {
@@ -72,9 +80,10 @@ final class PendingReplies {
   }
 
   /**
-   * Replies to the client that waits for the entry at {@code index}.
+   * Replies to the client that waits for the entry at {@code index}, if there is such a client.
    *
-   * @throws SafetyViolation when an earlier entry that a client waits for was not applied
+   * @throws SafetyViolation if a client still waits for an earlier entry, which means that the
+   *     earlier entry was not applied
    */
   void applied(LogIndex index, Outcome outcome) {
     while (!waiting.isEmpty() && index.isAtLeast(waiting.peekFirst().index())) {
@@ -94,7 +103,7 @@ final class PendingReplies {
     }
   }
 
-  /** Sends {@code reason} to all waiting clients. */
+  /** Fails all waiting clients with the error {@code reason}, and empties the queue. */
   void abandon(RuntimeException reason) {
     waiting.forEach(next -> next.replyTo().tell(StatusReply.error(reason)));
     waiting.clear();

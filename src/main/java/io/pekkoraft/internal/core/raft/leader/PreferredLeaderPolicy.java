@@ -12,21 +12,25 @@ import java.util.Optional;
  * commands during a transfer.
  */
 public final class PreferredLeaderPolicy {
-  /** The longest waiting time is 64 times the first one. */
+  /**
+   * The maximum number of times that the waiting time doubles. The longest waiting time is
+   * therefore 64 times the first waiting time.
+   */
   private static final int MAX_DOUBLINGS = 6;
 
   private Optional<PeerId> successor = Optional.empty();
 
-  /** When the waiting time began, in nanoseconds. */
+  /** The time at which the current waiting time started, in nanoseconds. */
   private long waitingSince;
 
   private int attempts;
 
   /**
-   * Returns the peer to transfer leadership to, if it is time to do so.
+   * Returns the peer to which leadership should be transferred now, or empty if no transfer is due.
+   * Called on each heartbeat.
    *
-   * @param upToDateSuccessor the preferred peer; empty if there is none or it lags behind the
-   *     leader
+   * @param upToDateSuccessor the preferred peer; empty if no peer is preferred or the preferred
+   *     peer lags behind the leader
    * @param firstWait the waiting time before the first transfer to a peer
    * @param now the current time in nanoseconds
    */

@@ -13,8 +13,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Publishes the number of refused commands, for each reason at most once per second, and once more
- * when the leader steps down.
+ * Reports the commands that a leader rejects, in the metrics and in {@link ProposalsRefused}
+ * events. An overloaded leader may reject thousands of commands per second, so the events are
+ * aggregated. For each reason, the number of rejected commands is published at most once per
+ * second, and once more when the leader steps down.
  */
 public final class RefusalReporter {
   private static final Duration REFUSALS_INTERVAL = Duration.ofSeconds(1);
@@ -25,8 +27,10 @@ public final class RefusalReporter {
   private final Map<Reason, Unreported> unreported = new EnumMap<>(Reason.class);
 
   /**
-   * The number of refusals since the last report, which was made at {@code reportedAt} (in
-   * nanoseconds).
+   * The rejections for one reason that have not been published yet.
+   *
+   * @param count the number of commands that were rejected since the last event
+   * @param reportedAt the time at which the last event was published, in nanoseconds
    */
   private record Unreported(int count, long reportedAt) {}
 
@@ -47,13 +51,16 @@ public final class RefusalReporter {
     }
   }
 
-  /** Publishes the unreported refusals of each reason whose interval has passed. */
+  /**
+   * Publishes the unreported rejections for each reason whose last event is at least one second
+   * old.
+   */
   public void publishDue() {
     var interval = REFUSALS_INTERVAL.toNanos();
     publishIf(refusals -> context.nanoTime() - refusals.reportedAt() >= interval);
   }
 
-  /** Publishes all unreported refusals, without waiting for the interval. */
+  /** Publishes all unreported rejections at once, however recent the last event is. */
   public void publishAll() {
     publishIf(refusals -> true);
   }

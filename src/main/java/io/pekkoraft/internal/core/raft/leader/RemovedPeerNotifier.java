@@ -5,19 +5,26 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import java.util.OptionalLong;
 
 /**
- * Decides how long a leader replicates the log to a removed peer: until the peer knows that it was
- * removed, so that it does not become a candidate. The leader gives up after a fixed number of
- * heartbeats, because the peer may never answer.
+ * Decides how long a leader keeps replicating the log to a peer that was removed from the group. A
+ * peer that does not learn of its removal would miss the leader's heartbeats and become a
+ * candidate. {@link LeaderMembership} therefore keeps replicating until the peer has acknowledged
+ * the committed removal. The leader gives up after a fixed number of heartbeats, because the peer
+ * may never answer.
  */
 final class RemovedPeerNotifier {
   private final LogIndex version;
   private int heartbeatsLeft;
 
-  /** The heartbeat round in which the leader learned that the removal is committed. */
+  /**
+   * The heartbeat round in which the leader learned that the removal is committed; empty until
+   * then.
+   */
   private OptionalLong committedInRound = OptionalLong.empty();
 
   /**
-   * @param version the index of the configuration that no longer contains the peer
+   * Starts to track the notification of one removed peer.
+   *
+   * @param version the log index of the configuration that no longer contains the peer
    * @param heartbeats the number of heartbeats to send after that configuration is committed, if
    *     the peer does not answer
    */
@@ -38,7 +45,10 @@ final class RemovedPeerNotifier {
     }
   }
 
-  /** Whether {@code reply} proves that the peer knows that it was removed. */
+  /**
+   * Returns whether {@code reply} proves that the peer has stored the configuration that removes
+   * it, and knows that this configuration is committed.
+   */
   boolean isAcknowledgedBy(AppendAccepted reply) {
     return committedInRound.isPresent()
         && reply.round() > committedInRound.getAsLong()

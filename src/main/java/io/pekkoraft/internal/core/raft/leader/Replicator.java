@@ -26,16 +26,18 @@ import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
 /**
  * Sends the entries of a leader's log to its followers (§5.3). The leader keeps a {@link Progress}
  * for each follower, whose fields {@code next} and {@code match} are the paper's {@code nextIndex}
- * and {@code matchIndex}. Once a follower has accepted a message, the leader no longer waits for a
- * reply before it sends further entries (thesis §10.2.2).
+ * and {@code matchIndex}. Once a follower has accepted a message, the leader pipelines: it sends
+ * further entries without waiting for a reply (thesis §10.2.2).
  *
- * <p>New entries are collected in batches. Each batch is staged for the leader's own disk, and is
- * sent to the followers without waiting for that write (thesis §10.2.1).
+ * <p>New entries are collected in batches. Each batch is <em>staged</em>, which means that it is
+ * added to the next write to the leader's own disk. The batch is sent to the followers without
+ * waiting for that write (thesis §10.2.1).
  *
- * <p>Two details can be skipped at a first reading. A follower that needs entries which are no
- * longer in memory gets pages of the journal, or a snapshot ({@link FollowerCatchUp}). And the busy
- * leader of a journal's group may defer its slowest followers until the next heartbeat ({@link
- * QuorumFirst}), which only delays messages.
+ * <p>Two details can be skipped on a first reading. First, a follower that needs entries which are
+ * no longer in memory receives entries that are read from the journal, or a snapshot ({@link
+ * FollowerCatchUp}). Second, the busy leader of an event store group may <em>defer</em> its slowest
+ * followers: they receive new entries only with the next heartbeat, and so write fewer and larger
+ * batches ({@link QuorumFirst}). Deferring only delays messages, so it does not affect safety.
  */
 public final class Replicator {
   private final PeerContext context;
@@ -50,12 +52,18 @@ public final class Replicator {
   private final LogIndex firstOwnIndex;
   private final long leaseNanos;
 
-  /** The last index that is staged for the disk. Only staged entries are sent. */
+  /**
+   * The index of the last entry that has been staged for the next or an earlier write to the
+   * leader's disk. Only staged entries are sent to followers.
+   */
   private LogIndex lastBatchedIndex;
 
   private int unbatchedBytes;
 
-  /** The elapsed time in the last stamp of this leader; -1 before its first entry. */
+  /**
+   * The group's elapsed time, in milliseconds, in the last entry timestamp that this leader has
+   * appended; -1 before the leader's first entry.
+   */
   private long lastStampMillis = -1;
 
   public Replicator(
@@ -87,8 +95,8 @@ public final class Replicator {
   }
 
   /**
-   * The index of the first entry of the leader's own term. Until it is committed, the leader does
-   * not know which earlier entries are committed (§8).
+   * Returns the index of the first entry of the leader's own term. Until that entry is committed,
+   * the leader does not know which earlier entries are committed (§8).
    */
   public LogIndex firstOwnIndex() {
     return firstOwnIndex;
@@ -115,8 +123,9 @@ public final class Replicator {
   }
 
   /**
-   * Starts replication to a peer from scratch. Earlier replies do not count, because the peer may
-   * have had another disk.
+   * Discards the recorded progress of {@code follower}, if any, and starts replication to it from
+   * scratch. Replies to earlier messages are ignored, because the peer may have had another disk
+   * when it sent them.
    */
   public void restartReplication(PeerId follower) {
     stopReplication(follower);
@@ -131,8 +140,9 @@ public final class Replicator {
   // Batching new entries.
 
   /**
-   * Appends an entry to the log and to the current batch. The batch is sent with the next flush, or
-   * as soon as it is full.
+   * Appends an entry to the in-memory log and to the current batch, and returns the entry's index.
+   * The batch is sent when the peer handles its next {@code Flush} message, or as soon as the batch
+   * is full.
    */
   public LogIndex append(LogEntry entry) {
     Invariant.check(
@@ -142,8 +152,8 @@ public final class Replicator {
         term.value());
     var index = state.appendInMemory(stamped(entry));
     context.requestFlush();
-    // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
-    // wait for it.
+    // Send a full batch at once, because under load the Flush message waits behind many other
+    // messages in the mailbox.
     unbatchedBytes += entry.payload().size();
     if (unbatchedBytes >= context.settings().limits().replication().maxBatchBytes()) {
       sendNewEntriesToAll();
@@ -152,8 +162,10 @@ public final class Replicator {
   }
 
   /**
-   * A busy leader appends hundreds of entries in a millisecond, and stamps only the first. An entry
-   * that has a stamp already keeps its wall-clock time.
+   * Returns {@code entry} with an {@link EntryTimestamp} if it needs one. A busy leader appends
+   * hundreds of entries per millisecond, so only the first entry of each millisecond is given a
+   * timestamp. An entry that already has a timestamp keeps its wall-clock time, and only its
+   * elapsed time is updated.
    */
   private LogEntry stamped(LogEntry entry) {
     var nowMillis = state.clock().nowMillis();
@@ -169,33 +181,47 @@ public final class Replicator {
     return lastStampMillis;
   }
 
-  /** Stages the new entries for the disk, and sends them to each follower that can receive them. */
+  /**
+   * Stages the new entries for the leader's disk, and sends them to each follower that can receive
+   * them now.
+   */
   public void sendNewEntries() {
     stageNewEntries();
     followers.all().forEach(this::replicate);
   }
 
-  /** Like {@link #sendNewEntries}, but also sends the entries to deferred followers. */
+  /**
+   * Like {@link #sendNewEntries}, but also sends the entries to the followers that {@link
+   * QuorumFirst} has deferred until the next heartbeat.
+   */
   public void sendNewEntriesToAll() {
     quorumFirst.releaseThrough(state.log().lastIndex());
     sendNewEntries();
   }
 
-  /** Sends the entries that wait for the next heartbeat. */
+  /**
+   * Sends the entries that {@link QuorumFirst} has deferred for slow followers, without waiting for
+   * the next heartbeat.
+   */
   public void sendDeferred() {
     if (quorumFirst.isActive()) {
       sendNewEntriesToAll();
     }
   }
 
-  /** Defers the followers that were too slow to take part in the commit of {@code index}. */
+  /**
+   * Updates which followers {@link QuorumFirst} defers, when the leader commits {@code index}. A
+   * voter that has not stored the entry at {@code index} yet is deferred, so it receives new
+   * entries only with the next heartbeat. All other followers receive new entries at once.
+   */
   public void updateDeferredFollowers(LogIndex index) {
     if (quorumFirst.isActive()) {
       followers
           .all()
           .forEach(
               (follower, progress) -> {
-                // A new voter's catch-up is timed, so only voters are deferred.
+                // Defer only voters, because a peer that is about to become a voter must catch up
+                // within a time limit.
                 quorumFirst.committed(
                     follower,
                     index.isAfter(progress.match()) && state.configuration().isVoter(follower));
@@ -205,8 +231,8 @@ public final class Replicator {
   }
 
   /**
-   * Adds the new entries to the next write. They are in the log, so they must be stored even if
-   * this peer steps down before it sends them.
+   * Adds the newly appended entries to the next write to the leader's disk. The entries are already
+   * in the in-memory log, so they must be stored even if this peer steps down before it sends them.
    */
   public void stageNewEntries() {
     unbatchedBytes = 0;
@@ -246,9 +272,9 @@ public final class Replicator {
   }
 
   /**
-   * Sends a follower the entries that it lacks, if there are any that it can receive now.
+   * Sends a follower the entries that it is missing, if it can receive any of them now.
    *
-   * @return whether a message was sent
+   * @return true if a message was sent
    */
   boolean sendMissingEntries(PeerId follower, Progress progress) {
     var canSend = canSendEntries(follower, progress);
@@ -264,13 +290,17 @@ public final class Replicator {
   }
 
   /**
-   * @param mayCoalesce whether the message may wait briefly to be combined with those of other
-   *     groups, if the follower already has all entries
+   * Sends a follower one {@code AppendEntries} message with the entries in {@code batch}, and
+   * records them in the follower's progress.
+   *
+   * @param mayCoalesce true if the message may wait briefly to be combined with messages of other
+   *     groups. It waits only if the follower already has all entries
    */
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
     var index = progress.next().previous();
     // If the entry before nextIndex is no longer in memory, the message names the oldest position
-    // that is. The follower rejects that heartbeat, but its reply shows that it still follows.
+    // that is still in memory instead. The follower rejects that heartbeat, but its reply shows
+    // that it still follows this leader.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
     Invariant.check(
@@ -343,8 +373,9 @@ public final class Replicator {
   }
 
   /**
-   * Sends the next entries after a reply, and reads them from the journal if they are not in
-   * memory. Only a reply starts such a read, so a follower that is down causes no work on the disk.
+   * Sends a follower its next entries, and starts to read them from the journal if they are not in
+   * memory. Such a read is started only in response to a follower's reply or to a completed read,
+   * so a follower that is down causes no disk activity.
    */
   private void continueWith(PeerId follower, Progress progress) {
     replicate(follower, progress);

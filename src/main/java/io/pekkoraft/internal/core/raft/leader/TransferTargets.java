@@ -12,7 +12,12 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Chooses the peer to which a leader {@linkplain LeadershipTransfer transfers} leadership. */
+/**
+ * Chooses the peer to which a leader {@linkplain LeadershipTransfer transfers} leadership when no
+ * target was specified. The choice depends on the reason for the transfer. A leader that has to
+ * give up leadership needs the {@linkplain #best voter that is best able to take over}, whereas the
+ * configured leader priorities name a {@linkplain #preferredIfDue preferred leader}.
+ */
 public final class TransferTargets {
   private final PeerState state;
   private final LeaderContact leaderContact;
@@ -40,8 +45,12 @@ public final class TransferTargets {
   }
 
   /**
-   * The best of the {@code eligible} voters: preferably one that has answered recently, and of
-   * these the one with the highest match index.
+   * Returns the best transfer target among the other voters that are {@code eligible} and to which
+   * no feature {@linkplain #whyUnfit objects}, or empty if there is no such voter.
+   *
+   * <p>In order of importance, a voter is preferred if it has answered recently, is not paused
+   * because of a full disk, is not receiving a snapshot, is not avoided by a feature, has a higher
+   * match index, and has answered a later heartbeat round.
    */
   public Optional<PeerId> best(Predicate<PeerId> eligible) {
     return followers.all().keySet().stream()
@@ -57,7 +66,10 @@ public final class TransferTargets {
                 .thenComparingLong(followers.rounds()::answeredBy));
   }
 
-  /** See {@link PeerFeature#whyUnfit}. */
+  /**
+   * Returns the reason why {@code follower} must not become a voter or the next leader, or empty if
+   * no feature objects. See {@link PeerFeature#whyUnfit}.
+   */
   public Optional<String> whyUnfit(PeerId follower) {
     return features.get().whyUnfit(follower);
   }
@@ -66,18 +78,29 @@ public final class TransferTargets {
     return whyUnfit(voter).isEmpty();
   }
 
-  /** See {@link PeerFeature#avoidsAsLeader}. */
+  /**
+   * Returns true unless a feature asks the leader to avoid {@code voter} as the next leader. See
+   * {@link PeerFeature#avoidsAsLeader}.
+   */
   private boolean isWelcome(PeerId voter) {
     return !features.get().avoidsAsLeader(voter);
   }
 
-  /** Each other voter in turn, for a leader that can't tell which of them is able to lead. */
+  /**
+   * Returns the other voters in round-robin order, one for each value of {@code attempt}, or empty
+   * if there is no other voter. A leader that fails to apply an entry uses this method, because it
+   * cannot know which voter is able to apply the entry.
+   */
   public Optional<PeerId> inTurn(int attempt) {
     var others = List.copyOf(state.otherVoters());
     return others.isEmpty() ? Optional.empty() : Optional.of(others.get(attempt % others.size()));
   }
 
-  /** Returns the preferred leader if it should take over now. Call it with each heartbeat. */
+  /**
+   * Returns the voter with a higher leader priority to which leadership should be transferred now,
+   * or empty if no such transfer is due. Must be called on each heartbeat. See {@link
+   * PreferredLeaderPolicy}.
+   */
   public Optional<PeerId> preferredIfDue() {
     return settings
         .returnLeadershipAfter()

@@ -10,8 +10,13 @@ import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.core.raft.rules.replication.CatchUpTarget;
 
 /**
- * Applies committed entries (§5.3) in batches of limited size and duration. Between two batches the
- * peer handles its other messages, so that a long log does not delay its replies to the leader.
+ * Applies a peer's committed entries to its state machine (§5.3), in batches of limited size and
+ * duration. Between two batches the peer handles its other messages, so that a long backlog of
+ * entries does not delay its replies to the leader.
+ *
+ * <p>If an entry cannot be applied, {@link ApplyRetry} retries it after a backoff. An operator can
+ * also make the group <em>skip</em> such a command, for which the leader appends a {@code SKIP}
+ * entry.
  */
 public final class ApplyLoop {
   private static final SelfMessage CONTINUE = new SelfMessage.ContinueApplying();
@@ -40,16 +45,20 @@ public final class ApplyLoop {
     this.catchUpTarget = new CatchUpTarget(context.settings().limits().lagThreshold());
   }
 
-  /** Records the leader's commit index. With a full disk, any lag counts, because it will last. */
+  /**
+   * Records the commit index that the leader has announced, which determines the {@link
+   * #catchUpTarget()}. A small lag normally does not move the target. If this peer's disk is full,
+   * any lag moves the target, because the lag will persist.
+   */
   public void recordLeaderCommit(LogIndex committed) {
     var lag = committed.value() - applier.lastApplied().value();
     catchUpTarget.commitAnnounced(committed, context.isDiskFull() ? Long.MAX_VALUE : lag);
   }
 
   /**
-   * The index that this peer has to apply before it has caught up. The group's commit index is not
-   * known until an entry of the current term is committed (§8). Until then, the target is at least
-   * the last index of the log.
+   * Returns the index that this peer has to apply before it counts as caught up. The group's commit
+   * index is not known until an entry of the current term is committed (§8). Until then, the target
+   * is at least the last index of the log.
    */
   public LogIndex catchUpTarget() {
     var log = state.log();
@@ -74,8 +83,9 @@ public final class ApplyLoop {
   }
 
   /**
-   * Checks that this peer has not applied a command that the group skips. If this peer has applied
-   * the command, its state differs from that of the other peers.
+   * Checks that this peer has not applied a command that the group skips. If it has, its state
+   * differs from the state of the other peers, so this method throws an exception. A restart
+   * repairs the state, unless the peer's snapshot already includes the command.
    */
   private void requireNotApplied(LogIndex skipped) {
     if (!applier.lastApplied().isAtLeast(skipped)) {
@@ -101,10 +111,11 @@ public final class ApplyLoop {
   }
 
   /**
-   * Applies committed entries, unless the next entry has failed and its retry backoff has not
-   * ended.
+   * Applies one batch of committed entries, and schedules the next batch if more entries remain.
+   * Does nothing while the backoff for a failed entry is running, or while the state machine's disk
+   * is too far behind with its writes.
    *
-   * @return whether an entry could not be applied
+   * @return true if an entry could not be applied
    */
   public boolean applyCommitted(Applier.Listener listener) {
     if (applyRetry.isWaiting() || context.isDiskStateLagging()) {
@@ -143,8 +154,9 @@ public final class ApplyLoop {
   }
 
   /**
-   * Checks that a failed entry has left no change in the state. If the state is changed in place,
-   * the next attempt would apply the command a second time.
+   * Throws an exception if a failed command may have left changes in the state, because the state
+   * machine modifies its state in place. A retry would then apply these changes a second time, so
+   * the peer has to restart and rebuild its state from the log.
    */
   private void requireUndone(FailedEntry failed) {
     if (context.isChangedInPlace(applier.machineState())) {
@@ -158,7 +170,12 @@ public final class ApplyLoop {
     }
   }
 
-  /** Applies further entries after the peer has handled the messages that arrived meanwhile. */
+  /**
+   * Applies the next batch of entries, after the peer has handled the messages that arrived during
+   * the previous batch.
+   *
+   * @return true if an entry could not be applied
+   */
   public boolean continueApplying(Applier.Listener listener) {
     continueRequested = false;
     return applyCommitted(listener);

@@ -10,8 +10,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Retries a committed entry that the peer cannot apply, after a backoff. Meanwhile the peer votes
- * and replicates as usual: if no peer can apply the entry, the group has to agree on skipping it.
+ * Tracks a committed entry that the peer has failed to apply, for example because the command
+ * cannot be deserialized, and schedules retries with a backoff. The peer applies no later entry
+ * until the failed entry succeeds or is skipped.
+ *
+ * <p>Meanwhile the peer votes and replicates as usual. If no peer can apply the entry, an operator
+ * has to skip it, and the group must still be able to commit the {@code SKIP} entry that records
+ * this decision.
  */
 public final class ApplyRetry {
   private final PeerContext context;
@@ -28,12 +33,14 @@ public final class ApplyRetry {
     this.applier = applier;
   }
 
-  /** The entry that could not be applied, with the reason; empty if there is none. */
+  /**
+   * Returns the entry that could not be applied, with the reason, or empty if no entry is failing.
+   */
   public Optional<FailedEntry> failedEntry() {
     return failedEntry;
   }
 
-  /** How often applying {@link #failedEntry()} has failed. */
+  /** Returns the number of failed attempts to apply the {@link #failedEntry()}. */
   public int failedAttempts() {
     return failedAttempts;
   }
@@ -42,14 +49,18 @@ public final class ApplyRetry {
     isBackoffOver = true;
   }
 
-  /** Whether the peer waits for the end of the backoff. */
+  /**
+   * Returns whether the next entry to apply has failed and the backoff before its retry is still
+   * running.
+   */
   boolean isWaiting() {
     return !isBackoffOver && failedEntry.map(FailedEntry::index).filter(this::isNext).isPresent();
   }
 
   /**
-   * Whether the entry at {@code index} still has to be applied next. This is no longer so once the
-   * group has skipped the entry, or this peer has installed a leader's snapshot that includes it.
+   * Returns whether the entry at {@code index} is still the next entry to apply. This is no longer
+   * the case once the group has skipped the entry, or this peer has installed a snapshot from the
+   * leader that includes the entry.
    */
   private boolean isNext(LogIndex index) {
     return applier.lastApplied().next().equals(index) && !isSkipped(index);
@@ -60,9 +71,10 @@ public final class ApplyRetry {
   }
 
   /**
-   * Records the result of applying entries.
+   * Records the result of the latest attempt to apply entries. Schedules a retry if an entry has
+   * failed, and publishes an event when an entry first fails and when applying resumes.
    *
-   * @return whether an entry could not be applied
+   * @return true if an entry could not be applied
    */
   boolean recordResult() {
     isBackoffOver = false;

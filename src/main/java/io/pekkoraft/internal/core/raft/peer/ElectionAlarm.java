@@ -11,14 +11,16 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The Pekko timer behind the {@link ElectionTimer}. It solves two practical problems.
+ * Manages the Pekko timer behind the {@link ElectionTimer}. Using the Pekko timer directly would
+ * cause two practical problems.
  *
  * <p>First, each message from the leader restarts the election timer, so a restart must be cheap.
- * Setting the alarm usually only moves a deadline. If the Pekko timer fires before the deadline,
- * the alarm sets that timer again for the remaining time.
+ * Setting the alarm therefore usually only moves a deadline. If the Pekko timer fires before the
+ * deadline, the alarm starts that timer again for the remaining time.
  *
- * <p>Second, after a pause of the JVM or of the machine, messages from the leader may be waiting
- * behind the timer's message. The peer handles those messages before the alarm counts as expired.
+ * <p>Second, after a pause of the JVM or of the machine, messages from the leader may be waiting in
+ * the mailbox behind the timer's message. To avoid a needless election, the peer handles those
+ * messages before the alarm counts as expired.
  */
 class ElectionAlarm {
   static final SelfMessage TIMEOUT = new SelfMessage.CheckElectionTimer();
@@ -28,20 +30,26 @@ class ElectionAlarm {
   private final MailboxClock clock;
   private final Supplier<Duration> maxExtraWait;
 
-  /** When the current timeout ends, in nanoseconds of {@code clock}. */
+  /** The time at which the current timeout expires, in nanoseconds of {@code clock}. */
   private long deadline;
 
-  /** When the Pekko timer is due, in nanoseconds of {@code clock}. */
+  /** The time at which the Pekko timer is due, in nanoseconds of {@code clock}. */
   private long timerDueAt;
 
   private Duration timeout = Duration.ZERO;
   private boolean isSet;
 
-  /** Whether the deadline has passed, and the peer is handling the messages in its mailbox. */
+  /**
+   * True if the deadline has passed, but the alarm is letting the peer handle the messages in its
+   * mailbox before it expires.
+   */
   private boolean isRecheckingMailbox;
 
   /**
-   * @param maxExtraWait supplies the longest time to wait for delayed messages after a pause
+   * Creates an alarm that is not set.
+   *
+   * @param maxExtraWait supplies the longest time to wait for delayed messages after a pause of the
+   *     JVM or the machine
    */
   ElectionAlarm(
       ActorRef<RaftMessage> self,
@@ -115,8 +123,10 @@ class ElectionAlarm {
   }
 
   /**
-   * Repeats the timer's message behind the messages in the mailbox. A late timer indicates a pause,
-   * after which more messages may arrive. The alarm then waits for as long as the timer was late.
+   * Delays the expiry until the peer has handled the messages that are in its mailbox, by sending
+   * the timer's message again. A late timer indicates a pause, after which more messages may
+   * arrive. In that case the alarm waits for as long as the timer was late, but at most for {@code
+   * maxExtraWait}.
    */
   private void recheckMailbox(Duration lateness) {
     isRecheckingMailbox = true;

@@ -9,12 +9,13 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Expires when a peer has neither heard from a leader nor granted a vote for an election timeout
- * (§5.2). Each timeout is drawn at random, so that usually one peer starts an election before the
- * others do, and split votes are rare.
+ * The election timer of a peer. It expires when the peer has neither heard from a leader nor
+ * granted a vote for an election timeout (§5.2). Each timeout is chosen at random, so that usually
+ * one peer starts an election before the others do, and split votes are rare.
  *
- * <p>A timeout is drawn uniformly from the setting {@code election-timeout}, by default 150 to 300
- * ms. On a busy machine, the peer stretches that range to cover the delays that it has seen.
+ * <p>A timeout is drawn uniformly from the range in the setting {@code election-timeout}, by
+ * default 150 to 300 ms. On a busy machine, the peer extends that range to cover the delays that it
+ * has observed (see {@link LeaderContact}).
  *
  * <p>The peer receives the message {@code CheckElectionTimer} when the timer may have expired, and
  * then calls {@link #hasExpired}.
@@ -26,6 +27,8 @@ public final class ElectionTimer {
   private final IntSupplier rank;
 
   /**
+   * Creates a timer that is not running yet.
+   *
    * @param range supplies the range from which each timeout is drawn
    * @param rank supplies the number of voters with a higher leader priority than this peer
    */
@@ -40,18 +43,21 @@ public final class ElectionTimer {
     this.rank = rank;
   }
 
-  /** Starts a new random timeout, which is longer if other voters have a higher priority. */
+  /**
+   * Restarts the timer with a new random timeout. The timeout is longer if other voters have a
+   * higher leader priority, so that those voters tend to start an election first.
+   */
   public void restart() {
     var timeout = range.get();
     restart(timeout.draw(random).plus(timeout.priorityDelay(rank.getAsInt())));
   }
 
-  /** Starts a new timeout of the given length. */
+  /** Restarts the timer with the given timeout instead of a random one. */
   public void restart(Duration timeout) {
     alarm.set(timeout);
   }
 
-  /** Stops the timer. A leader needs none. */
+  /** Stops the timer, for example because the peer has become the leader. */
   public void cancel() {
     alarm.cancel();
   }
@@ -61,9 +67,10 @@ public final class ElectionTimer {
   }
 
   /**
-   * Handles the message {@code CheckElectionTimer}.
+   * Handles the message {@code CheckElectionTimer}, and returns whether the timer has expired.
    *
-   * @return false if the timer was restarted or cancelled after the message had been sent
+   * @return false if the timer was restarted or canceled after the message was sent, or if the peer
+   *     first has to handle the other messages in its mailbox
    */
   public boolean hasExpired() {
     return alarm.onTimerMessage();

@@ -7,22 +7,31 @@ import java.util.Optional;
 
 /**
  * Decides whether to accept another peer's report that the group knows this peer under another
- * incarnation.
+ * incarnation. An incarnation identifies one life of a peer on one disk, and the group's
+ * configuration records the incarnations of its voters. A mismatch therefore means that this peer
+ * has lost or changed its disk, and the peer does not become a candidate while an accepted report
+ * applies.
  *
  * <p>The report must be based on a newer configuration than the one that this peer uses. An older
  * report may be outdated, because this peer may have been removed and added again since then.
  *
  * <p>There is one exception. If this peer's configuration is an uncommitted entry of an earlier
- * term, the current leader may overwrite that entry. A report of that leader is then accepted even
- * if it is not based on a newer configuration.
+ * term, the current leader may overwrite that entry. A report from that leader is then accepted
+ * even if it is not based on a newer configuration.
  */
 final class IncarnationCheck {
   private final PeerState state;
 
-  /** The version of the newer configuration on which the accepted report is based. */
+  /**
+   * The version (log index) of the newer configuration on which the accepted report is based; zero
+   * if no such report was accepted.
+   */
   private LogIndex reportedVersion = LogIndex.ZERO;
 
-  /** This peer's uncommitted configuration entry when it accepted a report of the leader. */
+  /**
+   * The position of the uncommitted configuration entry that this peer was using when it accepted a
+   * report from the current leader; empty if no report was accepted for that reason.
+   */
   private Optional<LogPosition> replaceableConfiguration = Optional.empty();
 
   IncarnationCheck(PeerState state) {
@@ -30,8 +39,11 @@ final class IncarnationCheck {
   }
 
   /**
-   * @param byLeader whether the report comes from the leader of the current term
-   * @return whether the report is accepted
+   * Decides whether to accept a report of an incarnation mismatch, and records the report if it is
+   * accepted.
+   *
+   * @param byLeader true if the report comes from the leader of the current term
+   * @return true if the report is accepted
    */
   boolean accept(IncarnationMismatch message, boolean byLeader) {
     var ownVersion = state.membership().version();
@@ -54,7 +66,10 @@ final class IncarnationCheck {
         && !state.log().at(index).term().equals(state.term());
   }
 
-  /** Whether an accepted report still applies to the configuration that this peer uses. */
+  /**
+   * Returns whether an accepted mismatch report still applies to the configuration that this peer
+   * uses now.
+   */
   boolean isInForce() {
     return reportedVersion.isAfter(state.membership().version())
         || replaceableConfiguration.filter(this::isInUse).isPresent();

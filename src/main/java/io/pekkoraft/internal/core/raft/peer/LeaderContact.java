@@ -12,7 +12,13 @@ import java.util.Optional;
 
 /**
  * Records when this peer last heard from a leader, and adapts the election timeout to the delays
- * that the peer has seen.
+ * that the peer has observed.
+ *
+ * <p>The time of the last contact lets the peer reject an election that would disrupt a working
+ * leader (thesis §4.2.3). The adaptation prevents needless elections on a busy machine, where a
+ * healthy leader's heartbeats can arrive later than the configured timeout. A <em>delay</em> is the
+ * time between two messages of the same leader, the time for which a follower did not answer, or
+ * the lateness of one of the peer's own timers.
  */
 public final class LeaderContact {
   private final PeerState state;
@@ -21,18 +27,21 @@ public final class LeaderContact {
   private final MailboxClock clock;
   private final RecentDelays recentDelays = new RecentDelays();
 
-  /** When the leader's silence began, in nanoseconds of {@code clock}. */
+  /**
+   * The time at which this peer last heard from a leader, or at which it started if it has not
+   * heard from a leader yet, in nanoseconds of {@code clock}.
+   */
   private long heardAt;
 
   /**
-   * When this peer last voted, in nanoseconds of {@code clock}; empty once it has heard from a
-   * leader.
+   * The time at which this peer last voted, in nanoseconds of {@code clock}; empty if it has not
+   * voted since it started or last heard from a leader.
    */
   private Optional<Long> votedAt = Optional.empty();
 
   /**
-   * The leader that sent the last message; null if the time until that leader's next message must
-   * not count as a delay.
+   * The leader from which this peer last received a message, and that leader's term. Null if the
+   * time until the next message from a leader must not be recorded as a delay.
    */
   private Sender lastSender;
 
@@ -49,12 +58,18 @@ public final class LeaderContact {
     resetSilence(); // The peer may have heard from a leader just before a crash.
   }
 
-  /** The clock by which this peer decides whether other peers are silent. */
+  /**
+   * Returns the clock with which this peer measures how long other peers have been silent. The
+   * clock stops while this peer is too busy to read its mailbox.
+   */
   public MailboxClock clock() {
     return clock;
   }
 
-  /** Records a message of the leader of the current term. */
+  /**
+   * Records a message from the leader of the current term. The time since the previous message from
+   * the same leader is recorded as a delay.
+   */
   public void heard(PeerId leader) {
     var sender = new Sender(state.term(), leader);
     if (sender.equals(lastSender)) {
@@ -71,9 +86,9 @@ public final class LeaderContact {
   }
 
   /**
-   * Records a message of a leader of an older term. The time since that leader's previous message
-   * counts as a delay if the election timeout can be extended to cover that time. A longer silence
-   * suggests that the leader was disconnected, not slow.
+   * Records a message from a leader of an older term. The time since that leader's previous message
+   * is recorded as a delay if the election timeout can be extended to cover that time. A longer
+   * silence suggests that the leader was disconnected rather than slow.
    */
   public void heardDeposedLeader(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);
@@ -85,9 +100,10 @@ public final class LeaderContact {
   }
 
   /**
-   * Records that a follower answers again after {@code silence}. The silence counts as a delay if
-   * the election timeout covers it or can be extended to cover it. A longer silence suggests that
-   * the follower was disconnected, not slow.
+   * Records, on a leader, that a follower has answered again after it was silent for {@code
+   * silence}. The silence is recorded as a delay if the election timeout covers it or can be
+   * extended to cover it. A longer silence suggests that the follower was disconnected rather than
+   * slow.
    */
   public void followerAnswered(Duration silence) {
     if (settings.electionTimeout().canExtendFor(silence)
@@ -119,7 +135,11 @@ public final class LeaderContact {
         .isPresent();
   }
 
-  /** Whether the leader of this term is silent only because a test has moved the time in a jump. */
+  /**
+   * Returns whether the leader of the current term appears silent only because a test has advanced
+   * the clock in a jump with {@code ManualTime}. That leader is still leading, and would have sent
+   * heartbeats in real time.
+   */
   boolean hasMissedHeartbeatsInJump() {
     return manualTime.isPresent()
         && lastSender != null
@@ -128,8 +148,9 @@ public final class LeaderContact {
   }
 
   /**
-   * Adapts the election timeout to a delay of {@code nanos} nanoseconds. A jump of manual time is
-   * no sign of a busy machine, so there the timeout stays as configured.
+   * Adapts the election timeout to an observed delay of {@code nanos} nanoseconds. Does nothing if
+   * a test controls the clock with {@code ManualTime}, because a jump of that clock does not
+   * indicate a busy machine.
    */
   public void recordDelay(long nanos) {
     if (manualTime.isEmpty()) {
@@ -138,8 +159,9 @@ public final class LeaderContact {
   }
 
   /**
-   * The election timeout, adapted to the delays that this peer has seen, and at least as long as a
-   * lease promise.
+   * Returns the current range of the election timeout. The configured range is extended to cover
+   * the delays that this peer has recently observed, and is at least as long as the {@linkplain
+   * LeasePromise lease that the peer has promised} to a leader.
    */
   public ElectionTimeout electionTimeout() {
     return settings

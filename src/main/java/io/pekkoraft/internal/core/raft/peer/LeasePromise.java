@@ -4,14 +4,16 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * The time during which this peer neither votes for another peer nor becomes a candidate, so that
- * its leader can answer reads without asking the followers (thesis §6.4.1).
+ * A follower's promise that, for a limited time, it neither votes for another peer nor becomes a
+ * candidate. While a quorum is bound by such promises, the leader holds a lease and can answer
+ * reads without contacting the followers (thesis §6.4.1). A leadership transfer overrides the
+ * promise, so the leader does not use its lease during a transfer.
  *
- * <p>The leader sends the lease duration in its requests, because this peer's settings may differ.
- * The promise lasts at least that duration from the arrival of each request. A request never
- * shortens the promise.
+ * <p>The leader sends the lease duration in its requests, because this peer's settings may differ
+ * from the leader's. The promise lasts at least that duration from the arrival of each request. A
+ * request never shortens the promise.
  *
- * <p>A restarted peer does not know when its last promise ends, because the monotonic clock does
+ * <p>A restarted peer does not know when its last promise expires, because the monotonic clock does
  * not survive a restart. The journal therefore stores the duration of the longest promise that may
  * still be valid. After a restart, the peer is bound for that whole duration again.
  *
@@ -38,7 +40,9 @@ public final class LeasePromise {
   }
 
   /**
-   * Promises a lease of {@code nanos} nanoseconds from now, and stores the duration if necessary.
+   * Extends the promise so that it lasts at least {@code nanos} nanoseconds from now. The duration
+   * is stored in the journal if it is longer than the stored duration, or if it is shorter and no
+   * longer promise is still in force.
    */
   public void give(long nanos) {
     var now = nanoTime.getAsLong();

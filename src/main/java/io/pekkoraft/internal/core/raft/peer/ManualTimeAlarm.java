@@ -7,8 +7,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The {@link ElectionAlarm} of a peer whose test moves the time in jumps, with Pekko's {@code
- * ManualTime}. See {@link ManualTimePeers} for the problem that such jumps cause.
+ * The {@link ElectionAlarm} that a peer uses when a test advances the clock in jumps with Pekko's
+ * {@code ManualTime}. A jump fires all due timers without giving the leader a chance to send
+ * heartbeats, so an ordinary alarm would expire and a healthy group would lose its leader. See
+ * {@link ManualTimePeers}.
  */
 final class ManualTimeAlarm extends ElectionAlarm {
   private final LeaderContact leaderContact;
@@ -20,8 +22,9 @@ final class ManualTimeAlarm extends ElectionAlarm {
   }
 
   /**
-   * Always sets the Pekko timer to the exact deadline, because a jump may be over before the peer
-   * could set the timer again. The timers of {@code ManualTime} count whole milliseconds.
+   * Sets the alarm, and always restarts the Pekko timer for the exact deadline. If the timer fired
+   * early, the jump of the clock might be over before the peer could start the timer again. The
+   * timeout is rounded down, because the timers of {@code ManualTime} count whole milliseconds.
    */
   @Override
   void set(Duration timeout) {
@@ -29,7 +32,11 @@ final class ManualTimeAlarm extends ElectionAlarm {
     super.set(Duration.ofMillis(timeout.toMillis()));
   }
 
-  /** A timer without a delay could set the time back: see {@code Timers.atLeastANanosecond}. */
+  /**
+   * Starts the Pekko timer, or sends the timer's message directly if the delay is zero. With {@code
+   * ManualTime}, a timer without a delay could set the clock back; see {@code
+   * SchedulerTimers.atLeastANanosecond}.
+   */
   @Override
   void startTimer(Duration delay) {
     if (delay.isZero()) {
@@ -39,7 +46,10 @@ final class ManualTimeAlarm extends ElectionAlarm {
     }
   }
 
-  /** The alarm does not expire if the leader would have sent heartbeats during the jump. */
+  /**
+   * Handles the timer's message, and returns whether the alarm has expired. If the leader would
+   * have sent heartbeats during the jump of the clock, the alarm is set again instead of expiring.
+   */
   @Override
   boolean onTimerMessage() {
     var hasExpired = super.onTimerMessage();

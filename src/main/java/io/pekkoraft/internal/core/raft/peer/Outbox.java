@@ -10,8 +10,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Sends messages to other peers and holds back those that must not leave before earlier changes are
- * durable (thesis §10.2.1).
+ * Sends a peer's messages to the other peers of its group. Some messages must not be sent before
+ * the changes that they report are durable (thesis §10.2.1). For example, a follower must not
+ * acknowledge entries that it could still lose in a crash. The outbox holds such messages until the
+ * journal has confirmed the write.
  */
 public final class Outbox {
   private final GroupId group;
@@ -19,12 +21,16 @@ public final class Outbox {
   private final PeerEventWriter persistence;
   private final Deque<Held> held = new ArrayDeque<>();
 
-  /** A message that is sent when the peer event with the number {@code eventNumber} is durable. */
+  /**
+   * A message that is held until the journal event with the sequence number {@code eventNumber} is
+   * durable.
+   */
   private record Held(long eventNumber, PeerId to, PeerMessage message) {
     /**
-     * Whether {@code later} makes this message superfluous. Both must be acceptances, or both
-     * rejections, for the same leader and term. The round of {@code later} must not be lower; for
-     * an acceptance, its match index must not be lower either.
+     * Returns whether {@code later} makes this message redundant, so that only {@code later} has to
+     * be sent. Both messages must be {@code AppendAccepted}, or both {@code AppendRejected}, for
+     * the same leader and term. The heartbeat round of {@code later} must not be lower. For {@code
+     * AppendAccepted}, its match index must not be lower either.
      */
     boolean isSupersededBy(Held later) {
       if (!to.equals(later.to) || !message.term().equals(later.message.term())) {
@@ -76,7 +82,10 @@ public final class Outbox {
     held.addLast(latest);
   }
 
-  /** Sends the messages whose changes are durable now, except those that a later one supersedes. */
+  /**
+   * Sends the held messages whose changes are now durable. A message is dropped if the next message
+   * is sent at the same time and makes it redundant.
+   */
   public void release() {
     while (isReleasable(held.peekFirst())) {
       var next = held.removeFirst();

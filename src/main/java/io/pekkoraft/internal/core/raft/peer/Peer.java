@@ -18,8 +18,13 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Creates and holds the parts of a peer that all its roles share. Only the roles know the whole
- * peer; a part gets the other parts that it needs.
+ * Creates and holds the components that all roles of a peer share, such as its persistent state,
+ * its election timer and its snapshots. A peer is one member of a Raft group. The roles (follower,
+ * candidate, leader and so on) are replaced at each role change, whereas this object lasts until
+ * the peer's actor stops or restarts.
+ *
+ * <p>The roles have access to the whole peer. A component receives only the other components that
+ * it needs, through its constructor.
  */
 public final class Peer {
   private final PeerContext context;
@@ -42,10 +47,15 @@ public final class Peer {
 
   private final TransferReply transferReply = new TransferReply();
 
-  /** When this peer last received {@code PrepareToStop}, in nanoseconds. */
+  /**
+   * The time at which this peer last received {@code PrepareToStop}, in nanoseconds; empty if it
+   * has not received that message.
+   */
   private Optional<Long> preparingToStopSince = Optional.empty();
 
   /**
+   * Creates the components from the state that the peer has recovered from its journal.
+   *
    * @param restored the state that was loaded from the recovered snapshot; empty if there is no
    *     snapshot
    */
@@ -219,7 +229,10 @@ public final class Peer {
     state.updateMemoryAccount();
   }
 
-  /** Records that the persistence actor has confirmed the peer events up to {@code eventNumber}. */
+  /**
+   * Records that the persistence actor has durably stored the peer's journal events up to and
+   * including {@code eventNumber}.
+   */
   public void stored(long eventNumber) {
     context.metrics().written(persistence.writingFor().toNanos());
     persistence.stored(eventNumber);

@@ -21,8 +21,10 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The surroundings of a peer's parts: its actor, settings, clock, random numbers and event log. It
- * gives no access to the parts.
+ * The environment that the components of a peer share: the peer's actor, settings, clocks, random
+ * number generator and event log. Unlike {@link Peer}, the context gives no access to the
+ * components themselves, so the constructor of each component shows which other components it
+ * depends on.
  */
 public final class PeerContext {
   private static final SelfMessage FLUSH = new SelfMessage.Flush();
@@ -57,27 +59,42 @@ public final class PeerContext {
     return setup.settings();
   }
 
-  /** The founders with which this peer was started. Its group may have had other founders. */
+  /**
+   * Returns the founding members (the initial configuration) with which this peer was started. The
+   * group that the peer belongs to may have been bootstrapped by other members.
+   */
   public Configuration founders() {
     return setup.founders();
   }
 
-  /** See {@link PeerSetup#diskState}. */
+  /**
+   * Returns the data that the state machine keeps on disk, as the event store does, or empty if the
+   * whole state is in memory. See {@link PeerSetup#diskState}.
+   */
   public Optional<DiskState> diskState() {
     return setup.diskState();
   }
 
-  /** Whether the peer must wait for its {@link #diskState} before it applies more entries. */
+  /**
+   * Returns whether so many changes are waiting to be written to the state machine's {@link
+   * #diskState} that the peer must not apply more entries for now.
+   */
   boolean isDiskStateLagging() {
     return diskState().filter(DiskState::isLagging).isPresent();
   }
 
-  /** Whether the state machine keeps data on a disk that has less free space than its reserve. */
+  /**
+   * Returns whether the state machine keeps its data on a disk whose free space has fallen below
+   * the reserved amount.
+   */
   public boolean isDiskFull() {
     return diskState().filter(disk -> disk.spareBytes() < 0).isPresent();
   }
 
-  /** Why the node is closed for writes; empty if it is open. */
+  /**
+   * Returns the reason why this node is closed for writes, or empty if it is open. On a closed
+   * node, a leader appends no commands and fires no timers.
+   */
   public Optional<String> whyClosed() {
     return setup.environment().whyClosed().get();
   }
@@ -86,7 +103,7 @@ public final class PeerContext {
     return setup.codec();
   }
 
-  @SuppressWarnings("unchecked") // The format is the state machine's own.
+  @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
   public SnapshotFormat<Object> format() {
     return (SnapshotFormat<Object>) setup.format();
   }
@@ -95,7 +112,10 @@ public final class PeerContext {
     return Applier.isChangedInPlace(format(), machineState);
   }
 
-  /** The wall clock, in milliseconds since 1970. It may jump, so it only dates entries. */
+  /**
+   * Returns the wall-clock time, in milliseconds since 1970. The wall clock may jump, so it is used
+   * for entry timestamps and for timers that are due at an instant, but not for Raft's timeouts.
+   */
   public long wallMillis() {
     return setup.environment().wallMillis().getAsLong();
   }
@@ -104,12 +124,18 @@ public final class PeerContext {
     return setup.environment().nanoTime().getAsLong();
   }
 
-  /** Present if a test moves the clock with Pekko's {@code ManualTime}. */
+  /**
+   * Returns a view of the other peers if a test controls the clock with Pekko's {@code ManualTime},
+   * or empty if the peer runs in real time.
+   */
   public Optional<ManualTimePeers> manualTime() {
     return setup.environment().manualTime();
   }
 
-  /** How late a timer may be on an idle machine. */
+  /**
+   * Returns how late a timer may fire on an idle machine. A longer delay indicates that the peer
+   * was busy or paused.
+   */
   public Duration usualTimerDelay() {
     return settings().heartbeatInterval().dividedBy(4);
   }
@@ -134,7 +160,11 @@ public final class PeerContext {
     return setup.environment().failureDetector();
   }
 
-  /** See {@link io.pekkoraft.internal.core.raft.protocol.PeerNetwork#isMoving}. */
+  /**
+   * Returns whether the placement driver, which assigns replicas to cluster nodes, is adding {@code
+   * other} to the group, is removing it, or has removed it. See {@link
+   * io.pekkoraft.internal.core.raft.protocol.PeerNetwork#isMoving}.
+   */
   public boolean isMoving(PeerId other) {
     return setup.environment().network().isMoving(other);
   }
@@ -159,7 +189,11 @@ public final class PeerContext {
     return memory;
   }
 
-  /** Requests a {@code Flush} through the mailbox, so that several messages can share one write. */
+  /**
+   * Sends a {@code Flush} message to the peer itself, unless one is already pending. The flush
+   * starts the next write to the journal. It is handled after the messages that are already in the
+   * mailbox, so that their changes can share one write.
+   */
   public void requestFlush() {
     if (!flushRequested) {
       flushRequested = true;

@@ -10,35 +10,38 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Something that a peer does beyond the Raft paper and Ongaro's thesis, such as firing the timers
- * of its state machine or repairing lost data. This interface is all that the roles know of these
- * features, so the roles can be read next to the paper. The class {@code feature.Features} lists
- * the features of each role.
+ * A function of a peer that goes beyond the Raft paper and Ongaro's thesis, such as firing the
+ * timers of the state machine or repairing lost data. The roles (follower, candidate, leader and so
+ * on) use these features only through this interface, so that the code of a role can be read side
+ * by side with the paper. The class {@code PeerFeatures} lists the features of each role.
  *
- * <p>A role calls these methods on the peer's thread. A feature acts through the parts of the peer
- * that its constructor receives, for example by appending an entry or by sending a message.
+ * <p>A role calls these methods on the peer's thread. A feature acts through the components of the
+ * peer that its constructor receives, for example by appending an entry or by sending a message.
  */
 public interface PeerFeature {
-  /** The things that Raft lets a peer do, but that a feature can forbid. */
+  /**
+   * The actions that Raft allows a peer to perform, but that a feature can {@linkplain
+   * PeerFeature#forbids forbid}.
+   */
   enum Action {
-    /** To grant a vote or a pre-vote. */
+    /** Granting a vote or a pre-vote. */
     VOTE,
-    /** To become a pre-candidate or a candidate. */
+    /** Becoming a pre-candidate or a candidate. */
     CAMPAIGN,
     /**
-     * To serve as the leader. While this is forbidden, a leader steps down, and a follower does not
-     * start an election of its own accord.
+     * Serving as the leader. While this action is forbidden, a leader steps down, and a follower
+     * does not start an election on its own initiative.
      */
     LEAD,
-    /** To answer the leader's entries and snapshots, as a follower. */
+    /** Replying, as a follower, to the entries and snapshots that the leader sends. */
     ACKNOWLEDGE,
-    /** To append the commands of clients, as the leader. */
+    /** Appending the commands of clients, as the leader. */
     ACCEPT_COMMANDS,
-    /** To answer reads without being the leader. */
+    /** Answering reads while not being the leader. */
     ANSWER_READS
   }
 
-  /** The message handlers of a role, to which a feature adds its own. */
+  /** The message handlers of a role, to which a feature can add handlers for its own messages. */
   interface Handlers {
     /** Adds a handler for a type of message that the role itself does not handle. */
     <M extends RaftMessage> void add(Class<M> type, Consumer<M> handler);
@@ -53,7 +56,8 @@ public interface PeerFeature {
   }
 
   /**
-   * Tells a leader why one of its followers must not become a voter or the next leader.
+   * Returns the reason why {@code follower} must not become a voter or the next leader. Called on
+   * the leader.
    *
    * @return one or more sentences for the operator, or empty if this feature has no objection
    */
@@ -62,7 +66,8 @@ public interface PeerFeature {
   }
 
   /**
-   * Tells a client why this peer can't serve it, if waiting for an election would not help.
+   * Returns the reason why this peer cannot serve clients, if the problem is one that waiting for
+   * an election would not solve. The reason is included in the error that a client receives.
    *
    * @return one or more sentences for the operator, or empty if this feature knows no such reason
    */
@@ -70,7 +75,10 @@ public interface PeerFeature {
     return Optional.empty();
   }
 
-  /** Tells a leader that this follower should become the next leader only if no other one can. */
+  /**
+   * Returns whether the leader should prefer other voters to {@code follower} when it chooses the
+   * target of a leadership transfer. Unlike {@link #whyUnfit}, this does not rule the follower out.
+   */
   default boolean avoidsAsLeader(PeerId follower) {
     return false;
   }
@@ -78,7 +86,7 @@ public interface PeerFeature {
   /** Called after a role has started, and when a follower learns which peer leads. */
   default void onRoleChanged(Optional<PeerId> leader) {}
 
-  /** Called before the peer changes its role. */
+  /** Called before the peer leaves its current role. */
   default void onRoleEnd() {}
 
   /** Called for a message from another peer, after the term check and before the role's handler. */

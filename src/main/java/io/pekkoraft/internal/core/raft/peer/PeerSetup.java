@@ -23,12 +23,14 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Everything that is needed to create a peer.
+ * The parameters from which a peer, one member of a Raft group, is created.
  *
  * @param group the name of the group
- * @param founders the first configuration of the group, which contains {@code id}; {@link
- *     Configuration#NONE} for a peer that joins a group and receives the configuration from the
- *     leader. The founders are only used while the journal is empty
+ * @param founders the founding members, that is, the initial configuration of the group, which must
+ *     contain {@code id}. Pass {@link Configuration#NONE} for a peer that joins an existing group
+ *     and receives the configuration from the leader. Once the peer's journal names a group, the
+ *     founding members no longer determine the configuration, and are used only to detect a wrong
+ *     data directory
  * @param codec serializes and deserializes the state machine's commands
  * @param format how the state machine's state is written to snapshots
  * @param persistence starts the child actor that stores the persistent state
@@ -50,21 +52,27 @@ public record PeerSetup(
     }
   }
 
-  /** The data that the state machine keeps on disk; empty if it keeps none. */
+  /**
+   * Returns the data that the state machine keeps on disk, or empty if the whole state is in
+   * memory.
+   */
   public Optional<DiskState> diskState() {
     return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
   }
 
   /**
-   * The parts of a peer's environment that a simulation replaces.
+   * The dependencies of a peer on the outside world, such as the network and the clocks. A
+   * simulation replaces them with its own implementations.
    *
    * @param nanoTime a monotonic clock, in nanoseconds
    * @param wallMillis the wall clock, in milliseconds since 1970
-   * @param snapshots opens the storage of this peer's snapshots; returns the same one each time
+   * @param snapshots opens the storage of this peer's snapshots, and returns the same storage on
+   *     each call
    * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
-   * @param whyClosed tells why a leader must append no command and fire no timer; empty if it may
-   * @param manualTime present if a test moves the clock with Pekko's {@code ManualTime}
+   * @param whyClosed supplies the reason why the node is closed for writes, or empty if it is open.
+   *     On a closed node, a leader appends no commands and fires no timers
+   * @param manualTime present if a test controls the clock with Pekko's {@code ManualTime}
    */
   public record PeerEnvironment(
       PeerNetwork network,

@@ -31,12 +31,23 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Decides when a peer takes a snapshot, and which snapshot is in effect (§7). The snapshot in
- * effect is the one from which the peer recovers after a restart; the journal names it. The
- * previous snapshot file is deleted only after the journal durably names the new one.
+ * Decides when a peer takes a snapshot, and tracks which snapshot is in effect (§7). The
+ * <em>snapshot in effect</em> is the snapshot that the peer's journal names, and from which the
+ * peer recovers after a restart. The file of the previous snapshot is deleted only after the
+ * journal durably names the new snapshot, so that a crash cannot leave the journal pointing to a
+ * deleted file.
+ *
+ * <p>The log is kept in memory, and a snapshot lets the peer discard entries. This class therefore
+ * also enforces the limits on the log's memory: {@code max-log-size}, and the {@code MemoryBudget}
+ * that all peers of the node share. When memory is short, the peer takes a snapshot early. If the
+ * snapshot is slow or fails, a leader rejects commands and a follower rejects entries.
  */
 public final class PeerSnapshots {
-  /** With its data on disk, a peer keeps this part of {@code max-log-size} in memory. */
+  /**
+   * Determines how much of the log stays in memory if the state machine keeps its data on disk. The
+   * peer {@linkplain #unloadApplied unloads} applied entries once the log in memory exceeds {@code
+   * max-log-size} divided by this number.
+   */
   private static final int LOADED_LOG_DIVISOR = 512;
 
   private final PeerContext context;
@@ -47,15 +58,21 @@ public final class PeerSnapshots {
   private final SnapshotWorkers workers;
   private Optional<SnapshotMeta> inEffect;
 
-  /** The client that has requested the snapshot that is being taken; empty if no client has. */
+  /**
+   * The client that requested the snapshot that is being taken; empty if no snapshot is being taken
+   * at a client's request.
+   */
   private Optional<ActorRef<StatusReply<LogPosition>>> requester = Optional.empty();
 
-  /** The size in bytes of the entries that were applied after the last snapshot began. */
+  /**
+   * The total size in bytes of the entries that have been applied since the peer last started to
+   * take a snapshot.
+   */
   private long bytesSinceSnapshot;
 
   /**
-   * The value of {@code bytesSinceSnapshot} just before the last snapshot began. It is added back
-   * if that snapshot fails.
+   * The value of {@code bytesSinceSnapshot} just before the peer last started to take a snapshot.
+   * This value is added back to {@code bytesSinceSnapshot} if that snapshot fails.
    */
   private long bytesBeforeSnapshot;
 
@@ -69,15 +86,21 @@ public final class PeerSnapshots {
 
   private Optional<Long> failedAtNanos = Optional.empty();
 
-  /** The reason for the failure of the last attempt; empty if it succeeded. */
+  /**
+   * The reason why the last attempt to take a snapshot failed; empty if it succeeded or there was
+   * no attempt.
+   */
   private Optional<String> whyNotTaken = Optional.empty();
 
-  /** The last snapshot of a leader that could not be received or read. */
+  /**
+   * The position of the last snapshot from a leader that this peer could not receive or read, with
+   * the reason.
+   */
   private Optional<NotInstalled> notInstalled = Optional.empty();
 
   /**
-   * The number of the last peer event that changed the snapshot in effect; 0 if no superseded
-   * snapshot file waits for an event to become durable.
+   * The number of the journal event that put the current snapshot into effect, until that event is
+   * durable and the superseded snapshot files are deleted; 0 at all other times.
    */
   private long supersedingEvent;
 
@@ -176,16 +199,22 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Whether a restart would replay entries under rules that are no longer in effect. The peer then
-   * takes a snapshot at once, so that the next release can remove the code of those rules.
+   * Returns whether a restart would replay entries under rules that are no longer in effect,
+   * because the state machine's version, for example, was raised after the last snapshot. The peer
+   * then takes a snapshot at once, so that the next release can remove the code for the old rules.
    */
   private boolean needsFormerRules() {
     return applier.rulesChangedAt().isAfter(lastIncludedIndex());
   }
 
   /**
-   * Frees the heap of applied entries without a snapshot, which would flush the data. The base must
-   * not pass a snapshot that is being taken, because the journal records it with that snapshot.
+   * Removes old applied entries from memory without taking a snapshot, if the state machine keeps
+   * its data on disk. The entries remain in the journal. A snapshot would also free the memory, but
+   * would force the data to be flushed to disk.
+   *
+   * <p>Nothing is removed while a snapshot is being taken. The base of the log (the position before
+   * its first entry in memory) must not advance past that snapshot, because the journal records the
+   * base together with the snapshot.
    */
   void unloadApplied() {
     if (!taking && context.diskState().isPresent()) {
@@ -210,8 +239,8 @@ public final class PeerSnapshots {
     try {
       capturedState = applier.captureState(context.format()::freeze);
     } catch (RuntimeException e) {
-      // The peer continues without a snapshot. All peers have the same state, so the exception
-      // could otherwise stop all of them, and do so again after each restart.
+      // Treat the exception as a failed snapshot and continue. All peers have the same state, so
+      // the exception could otherwise stop all of them, and do so again after each restart.
       onTakeResult(new NotTaken(state.log().at(applier.lastApplied()), e.toString()));
       return;
     }
@@ -225,10 +254,13 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Takes a snapshot for a follower, because the one in effect cannot be read or is too old.
+   * Starts to take a snapshot outside the regular schedule, for example because a follower needs a
+   * snapshot and the one in effect is unreadable or too old. Does nothing if the entry at {@code
+   * index} is not applied yet, a snapshot is already being taken, the last attempt failed recently,
+   * or a command is being skipped.
    *
-   * @param index an entry that the snapshot must include
-   * @return whether the peer has started to take the new snapshot
+   * @param index the index of an entry that the snapshot must include
+   * @return true if the peer has started to take the new snapshot
    */
   public boolean takeIfApplied(LogIndex index) {
     var mayTake =
@@ -243,8 +275,10 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Makes the snapshot in effect and the older records of the journal unneeded, even if no entry
-   * was applied since that snapshot.
+   * Takes a new snapshot even if no entry has been applied since the snapshot in effect, so that
+   * the old snapshot and the older journal records are no longer needed. Does nothing if the peer
+   * has applied no entry or has lost its state, or if {@link #takeIfApplied} cannot start a
+   * snapshot now.
    */
   public void renew() {
     if (applier.lastApplied().isAfter(LogIndex.ZERO) && !state.isSnapshotLost()) {
@@ -281,7 +315,11 @@ public final class PeerSnapshots {
     replyTo.tell(StatusReply.error(new ChangeRefused(reason, state.id() + " " + text)));
   }
 
-  /** Handles the result of taking a snapshot. */
+  /**
+   * Handles the result of taking a snapshot. A successful snapshot is put into effect, and the
+   * entries that it includes are discarded from memory. After a failure, the next attempt is
+   * delayed. A client that requested the snapshot receives the result.
+   */
   public void onTakeResult(TakeResult result) {
     taking = false;
     var outcome = rejectIfSkipped(result);
@@ -311,14 +349,14 @@ public final class PeerSnapshots {
     requester = Optional.empty();
     context.memory().finishedFreeing();
     if (outcome instanceof Taken && needsFormerRules()) {
-      takeIfDue(); // The rules changed while that snapshot was being written.
+      takeIfDue(); // The version or rules changed while the snapshot was being written.
     }
   }
 
   /**
-   * Rejects a snapshot that includes a command which a later entry of the log skips. Once the skip
-   * is committed, this peer has to rebuild its state without that command, which would be
-   * impossible from such a snapshot.
+   * Converts a successful result into a failure if the snapshot includes a command that a later
+   * {@code SKIP} entry in the log skips. Once the skip is committed, this peer has to rebuild its
+   * state without that command, which would be impossible from such a snapshot.
    */
   private TakeResult rejectIfSkipped(TakeResult result) {
     return result instanceof Taken taken
@@ -329,9 +367,9 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Frees memory if the log has reached its limit or other peers of the node need the memory. The
-   * peer cannot wait until it applies the next entry, because the leader refuses commands while
-   * memory is short, so that entry might never come.
+   * Tries to free memory by taking a snapshot if the log has reached its limit or other peers of
+   * the node need the memory. The peer cannot postpone this check until it applies the next entry.
+   * The leader rejects commands while memory is short, so there might never be a next entry.
    */
   public void freeMemoryIfNeeded() {
     if (mustFreeMemory()) {
@@ -343,9 +381,13 @@ public final class PeerSnapshots {
   }
 
   /**
-   * The budget does not ask this peer while it waits for the slow snapshot of a larger peer. So
-   * this peer also takes a snapshot by itself, early enough to finish it before it reaches its
-   * limit, provided that the snapshot would free a substantial part of its memory.
+   * Returns whether this peer should take a snapshot to free memory. This is the case if its log
+   * has reached a limit, or if the node's memory budget has asked it to free memory.
+   *
+   * <p>The budget does not ask this peer while it is waiting for the slow snapshot of a larger
+   * peer. Therefore this peer also takes a snapshot on its own initiative, early enough to finish
+   * before it reaches its limit, provided that the snapshot would free a substantial part of its
+   * memory.
    */
   private boolean mustFreeMemory() {
     var memory = context.memory();
@@ -356,15 +398,19 @@ public final class PeerSnapshots {
         || memory.usedBytes() >= available / 2 && bytesSinceSnapshot >= available / 4;
   }
 
-  /** The number of bytes of the memory budget at which this peer, as leader, rejects commands. */
+  /**
+   * Returns the memory usage in bytes at which this peer, as the leader, rejects commands. The
+   * limit is three quarters of the memory budget that is available to this peer, or half if its
+   * last snapshot failed.
+   */
   public long leaderMemoryLimit() {
     return context.memory().available() / 4 * (failedAtNanos.isPresent() ? 2 : 3);
   }
 
   /**
-   * The number of bytes of the memory budget at which this peer, as follower, rejects entries if it
-   * cannot free memory. The limit is higher than a leader's, so that the entries which the leader
-   * has accepted can still be committed.
+   * Returns the memory usage in bytes at which this peer, as a follower, rejects entries if it
+   * cannot free memory. The limit is higher than the {@linkplain #leaderMemoryLimit leader's
+   * limit}, so that the entries which the leader has accepted can still be committed.
    */
   public long followerMemoryLimit() {
     return context.memory().available() / 8 * (failedAtNanos.isPresent() || cannotApply() ? 6 : 7);
@@ -383,11 +429,13 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Whether a follower must reject entries, because it is short of memory and cannot free any: its
-   * snapshot is slow or has failed, or it cannot apply an entry. A leader's log is limited to
-   * {@code max-log-size}; a follower's log may grow to twice that size. Without this reserve, a
-   * group in which no peer can apply a command could not replicate the entry that skips the
-   * command.
+   * Returns whether a follower must reject entries, because it is short of memory and cannot free
+   * any. A follower cannot free memory while its snapshot is being taken or has failed, while it
+   * cannot apply an entry, or while the state machine's disk is behind with its writes.
+   *
+   * <p>A leader's log is limited to {@code max-log-size}, but a follower's log may grow to twice
+   * that size. Without this reserve, a group in which no peer can apply a command could not
+   * replicate the entry that skips the command.
    */
   public boolean mustRejectEntries() {
     return (cannotApply() || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())
@@ -398,12 +446,18 @@ public final class PeerSnapshots {
     return state.log().bytes() > maxLogBytes();
   }
 
-  /** The value of {@code max-log-size} for the current size of the state. */
+  /**
+   * Returns the effective value of {@code max-log-size} in bytes. With the setting {@code auto},
+   * the limit grows with the size of the snapshot in effect.
+   */
   public long maxLogBytes() {
     return context.settings().snapshots().maxLogBytesFor(sizeInEffect());
   }
 
-  /** Why the last attempt to take a snapshot failed; empty if it succeeded. */
+  /**
+   * Returns the reason why the last attempt to take a snapshot failed, or empty if it succeeded or
+   * there was no attempt.
+   */
   public Optional<String> whyNotTaken() {
     return whyNotTaken;
   }
@@ -416,9 +470,10 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Replaces the state and the log by a leader's snapshot in one step (Figure 13).
+   * Replaces the peer's state and log with a snapshot from the leader, in one step (Figure 13).
    *
-   * @param meta the snapshot, which ends after this peer's commit index, or replaces a lost one
+   * @param meta the snapshot. It must extend beyond this peer's commit index, unless it replaces a
+   *     state that this peer has lost
    */
   public void install(SnapshotMeta meta, State loaded) {
     applier.restore(loaded.at(meta.position()));
@@ -440,7 +495,11 @@ public final class PeerSnapshots {
     publishFailure(position, reason);
   }
 
-  /** The cause of {@link #notInstalled} has ended, although the snapshot may still take hours. */
+  /**
+   * Clears the failure that {@link #notInstalled} has recorded. Called when the cause of the
+   * failure is resolved, because copying the data and installing the snapshot may still take hours,
+   * and the status should not report the failure for that long.
+   */
   public void forgetNotInstalled() {
     notInstalled = Optional.empty();
   }
@@ -450,9 +509,10 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Deletes superseded snapshots once the journal durably names the one in effect.
+   * Deletes the files of superseded snapshots once the journal durably names the snapshot in
+   * effect.
    *
-   * @param sending the snapshots that are being sent to followers
+   * @param sending supplies the snapshots that are being sent to followers, which are kept
    */
   public void deleteSuperseded(Supplier<Collection<SnapshotMeta>> sending) {
     if (supersedingEvent > 0 && persistence.isDurable(supersedingEvent)) {
@@ -461,7 +521,11 @@ public final class PeerSnapshots {
     }
   }
 
-  /** Deletes all snapshots except the one in effect and those in {@code sending}. */
+  /**
+   * Deletes all snapshot files except the snapshot in effect and the snapshots in {@code sending}.
+   * Does nothing while the journal may not name the snapshot in effect durably yet; {@link
+   * #deleteSuperseded} deletes the files later.
+   */
   public void keepOnly(Collection<SnapshotMeta> sending) {
     if (supersedingEvent > 0) {
       return; // The journal may still name an older snapshot.

@@ -35,8 +35,19 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The state of a peer that survives a restart (Figure 2): its identity, term and vote, log,
- * configuration and lease promise.
+ * The state of a peer (one member of a Raft group) that survives a restart (Figure 2): its
+ * identity, term and vote, log, configuration and lease promise. The lease promise is the peer's
+ * promise to a leader not to help elect another leader for a certain duration (thesis §6.4.1).
+ *
+ * <p>The roles read and change the state through this class. A change takes effect in memory
+ * immediately, and is <em>staged</em>: a {@code PeerEvent} that describes the change is queued for
+ * the next write to the peer's journal. The change is <em>durable</em> once that write has
+ * completed. For example, {@link #voteFor} records a vote immediately, but the caller must not send
+ * its reply until the staged {@code VoteCast} event is durable.
+ *
+ * <p>The identity includes the peer's <em>incarnation</em>, which identifies one life of the peer
+ * on one disk. A peer that returns with an empty disk has forgotten its votes and entries, so it is
+ * a new incarnation and must not vote in place of the old incarnation.
  */
 public final class PeerState {
   private final PeerSetup setup;
@@ -57,6 +68,8 @@ public final class PeerState {
   private boolean cannotReplay;
 
   /**
+   * Creates the state from the data that the peer has recovered from its journal.
+   *
    * @param requestFlush called after each change, so that the change is written to the journal
    */
   PeerState(
@@ -87,7 +100,8 @@ public final class PeerState {
     log.forEach(
         LogEntry.Kind.CONFIGURATION,
         (index, entry) -> {
-          if (index.isAfter(log.committed())) { // The snapshot includes the earlier ones.
+          // The snapshot already includes the earlier entries.
+          if (index.isAfter(log.committed())) {
             configurationAppended(index, entry);
           }
         });
@@ -121,10 +135,11 @@ public final class PeerState {
   }
 
   /**
-   * Handles another peer's report that the group knows this peer under another incarnation.
+   * Handles another peer's report that the group knows this peer under a different incarnation.
+   * {@link IncarnationCheck} decides whether to accept the report.
    *
-   * @param byLeader whether the report comes from the leader of the current term
-   * @return whether the report is new and accepted
+   * @param byLeader true if the report comes from the leader of the current term
+   * @return true if the report was accepted and this peer was not already aware of a mismatch
    */
   public boolean acceptMismatch(IncarnationMismatch message, boolean byLeader) {
     var isAccepted = !hasIncarnationMismatch() && incarnationCheck.accept(message, byLeader);
@@ -134,7 +149,10 @@ public final class PeerState {
     return isAccepted;
   }
 
-  /** Whether the group knows this peer under another incarnation, as far as this peer knows. */
+  /**
+   * Returns true if the group knows this peer under a different incarnation, according to this
+   * peer's own configuration or to a report from another peer.
+   */
   public boolean hasIncarnationMismatch() {
     return incarnationCheck.isInForce() || !configuration().allows(id(), incarnation());
   }
@@ -145,12 +163,12 @@ public final class PeerState {
     return membership;
   }
 
-  /** The configuration in use, committed or not (§6). */
+  /** Returns the latest configuration, which the peer uses whether or not it is committed (§6). */
   public Configuration configuration() {
     return membership.current();
   }
 
-  /** All other peers whose vote counts. */
+  /** Returns all voters of the current configuration except this peer. */
   public SortedSet<PeerId> otherVoters() {
     var others = new TreeSet<>(configuration().allVoters());
     others.remove(id());
@@ -195,14 +213,15 @@ public final class PeerState {
     }
   }
 
-  /** The duration of the longest lease promise that may be valid, in nanoseconds. */
+  /** Returns the duration, in nanoseconds, of the longest lease promise that may still be valid. */
   long promisedLease() {
     return promisedLease;
   }
 
   /**
-   * Changes the duration of the longest lease promise. A longer duration must be durable before the
-   * next reply to the leader, whose lease relies on it.
+   * Changes the recorded duration of the longest lease promise. If the duration increases, the
+   * change must be durable before the next reply to the leader, because the leader's lease relies
+   * on this peer keeping the promise even after a restart.
    */
   void promiseLease(long nanos) {
     var isLonger = nanos > promisedLease;
@@ -213,7 +232,11 @@ public final class PeerState {
     }
   }
 
-  /** The number of the last peer event that must be durable before a reply to a leader is sent. */
+  /**
+   * Returns the number of the last peer event that must be durable before any reply to a leader is
+   * sent. The number advances when the peer starts a term, votes, lengthens its lease promise or
+   * installs a snapshot.
+   */
   public long replyBarrier() {
     return replyBarrier;
   }
@@ -228,20 +251,26 @@ public final class PeerState {
     return log;
   }
 
-  /** The group's elapsed time, as far as this peer can vouch for it. */
+  /**
+   * Returns the clock that provides this peer's lower bound of the group's elapsed time, which is
+   * the time that the group's leaders have measured with their monotonic clocks.
+   */
   public ElapsedClock clock() {
     return clock;
   }
 
-  /** Continues the clock from the last stamp that the log or its snapshot has. */
+  /**
+   * Sets the elapsed-time clock to the later of two entry timestamps: the last timestamp in the
+   * log, and the timestamp in the snapshot.
+   */
   void continueClock(EntryTimestamp ofSnapshot) {
     var ofLog = log.lastStamp().orElse(EntryTimestamp.ZERO);
     clock.continueFrom(Math.max(ofLog.elapsedMillis(), ofSnapshot.elapsedMillis()));
   }
 
   /**
-   * Appends a leader's entries, and stages them for the next write. The log must contain {@code
-   * previous}.
+   * Appends entries received from a leader, and stages them for the next write. Existing entries
+   * that conflict with the new entries are truncated first. The log must contain {@code previous}.
    */
   public void appendFromLeader(LogPosition previous, EntryBatch entries) {
     var appended = log.append(previous, entries);
@@ -283,14 +312,17 @@ public final class PeerState {
     membership.appended(index, ConfigurationFormat.decode(entry.payload()));
   }
 
-  /** Adds entries of the log to the next write. */
+  /** Queues entries that are already in the in-memory log for the next write to the journal. */
   public void stageEntries(LogIndex first, EntryBatch entries) {
     setup.environment().metrics().appended(entries.size(), entries.packed().size());
     stage(new EntriesAppended(first, entries));
   }
 
   /**
-   * @return whether the commit index has changed
+   * Advances the commit index to {@code index}, and publishes an event if this commits the latest
+   * configuration.
+   *
+   * @return true if the commit index has changed
    */
   boolean commitThrough(LogIndex index) {
     var wasCommitted = membership.isCommitted(log.committed());
@@ -305,12 +337,18 @@ public final class PeerState {
 
   // Snapshots (§7).
 
-  /** Records that the snapshot could not be loaded. The peer has no state until it installs one. */
+  /**
+   * Records that the peer's snapshot could not be loaded. The peer has no state machine state until
+   * it installs a snapshot from a leader.
+   */
   public void loseSnapshot(String reason) {
     lostSnapshot = Optional.of(reason);
   }
 
-  /** Why the peer's snapshot could not be loaded; empty if the peer has a state. */
+  /**
+   * Returns the reason why the peer's snapshot could not be loaded, or empty if no snapshot was
+   * lost or the peer has since installed a new snapshot.
+   */
   public Optional<String> lostSnapshot() {
     return lostSnapshot;
   }
@@ -319,27 +357,39 @@ public final class PeerState {
     return lostSnapshot.isPresent();
   }
 
-  /** Records that the peer can't apply its log, and must continue from a leader's snapshot. */
+  /**
+   * Records that the peer cannot apply its log, and must continue from a leader's snapshot. This
+   * happens when the log needs an old version of the state machine that this peer no longer
+   * implements.
+   */
   public void requireSnapshot() {
     cannotReplay = true;
   }
 
   /**
-   * Whether the peer asks its leader for a snapshot that includes its commit index. Meanwhile that
-   * index does not advance, because each snapshot would otherwise be too old when it arrives.
+   * Returns true if the peer has lost its snapshot or cannot apply its log, and therefore asks the
+   * leader for a snapshot that includes the peer's commit index. While the peer waits, its commit
+   * index does not advance, because each snapshot would otherwise be too old by the time it
+   * arrives.
    */
   public boolean needsSnapshot() {
     return cannotReplay || isSnapshotLost();
   }
 
-  /** Discards the entries through {@code index}, which a durable snapshot includes. */
+  /**
+   * Removes the entries up to and including {@code index} from the in-memory log. A durable
+   * snapshot must include these entries.
+   */
   void discardThrough(LogIndex index) {
     log.discardThrough(index);
     membership.compactedThrough(log.base().index());
     updateMemoryAccount();
   }
 
-  /** Puts a snapshot into effect: a restart begins with it and the log after it. */
+  /**
+   * Stages the event that makes {@code snapshot} the peer's current snapshot. Once the event is
+   * durable, a restarted peer recovers from this snapshot and the log entries after it.
+   */
   void compact(SnapshotMeta snapshot) {
     stage(
         new Compacted(
@@ -372,9 +422,9 @@ public final class PeerState {
     cannotReplay = false;
   }
 
-  // The persistence actor.
+  // Writing to the journal through the persistence actor.
 
-  /** Adds a peer event to the next write. */
+  /** Queues a peer event for the next write to the journal, and requests that write. */
   public void stage(PeerEvent event) {
     persistence.stage(event);
     requestFlush.run();

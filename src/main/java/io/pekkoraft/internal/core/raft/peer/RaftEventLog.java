@@ -15,10 +15,12 @@ import org.slf4j.MDC;
 import org.slf4j.event.Level;
 
 /**
- * Publishes the events of a peer and logs them with SLF4J. Each log line has the peer's {@code
- * group}, {@code peer}, {@code role} and {@code term} in its MDC. The MDC is filled only when a
- * line is logged, not for each message that the peer handles, because most messages cause no log
- * line.
+ * Publishes the {@link RaftEvent}s of one peer, such as a leader change, and logs them with SLF4J.
+ * The components of the peer also write other log lines through this class.
+ *
+ * <p>Each log line has the peer's {@code group}, {@code peer}, {@code role} and {@code term} in its
+ * MDC. The MDC is filled only when a line is logged, not for each message that the peer handles,
+ * because most messages cause no log line.
  */
 public final class RaftEventLog {
   private static final List<String> MDC_KEYS = List.of("group", "peer", "role", "term");
@@ -33,7 +35,8 @@ public final class RaftEventLog {
     this.context = context;
     this.setup = setup;
     this.term = term;
-    // Otherwise Pekko names the logger after the first class that uses it, such as a timer's.
+    // Set the logger name explicitly, because Pekko would otherwise name the logger after the first
+    // class that uses it, such as a timer class.
     context.setLoggerName(RaftEventLog.class);
   }
 
@@ -49,7 +52,10 @@ public final class RaftEventLog {
     role = next;
   }
 
-  /** The peer is about to be stopped, for as long as the condition holds. */
+  /**
+   * Sets the condition that indicates that the peer is about to be stopped. While the condition is
+   * true, a failed leadership transfer or a lost quorum is not logged as a warning.
+   */
   void stopsWhile(BooleanSupplier condition) {
     isStopping = condition;
   }
@@ -72,7 +78,10 @@ public final class RaftEventLog {
     return event.isRoutine() ? Level.DEBUG : levelOfChanges();
   }
 
-  /** When all nodes stop at once, a leader finds neither a successor nor a quorum. */
+  /**
+   * Returns true if the event is an expected result of stopping the peer, and so needs no warning.
+   * When all nodes stop at once, a leader can neither transfer its leadership nor keep its quorum.
+   */
   private boolean isPartOfStop(RaftEvent event) {
     return (event instanceof RaftEvent.LeadershipTransferEnded
             || event instanceof RaftEvent.QuorumLost)
@@ -87,8 +96,10 @@ public final class RaftEventLog {
   }
 
   /**
-   * The level for ordinary changes, such as a new leader. It is DEBUG in event groups, the only
-   * ones with a state on disk: a node has many of them, and logs a summary instead.
+   * Returns the log level for ordinary changes, such as a new leader. The level is DEBUG if the
+   * state machine implements {@link OnDiskStateMachine}, and INFO otherwise. DEBUG is intended for
+   * the groups of the event store, because a node runs many of these groups and logs a summary
+   * instead.
    */
   Level levelOfChanges() {
     return setup.machine() instanceof OnDiskStateMachine ? Level.DEBUG : Level.INFO;

@@ -15,7 +15,13 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Answers reads from this peer's state. */
+/**
+ * Answers read requests from this peer's local state, or rejects them with an error.
+ *
+ * <p>All roles share one instance. A role first makes sure that the state is recent enough for the
+ * requested consistency, either with {@link #isFreshEnough} or by obtaining a read index (thesis
+ * §6.4), and then calls {@link #answer}.
+ */
 public final class ReadReplies {
   private final PeerContext context;
   private final PeerState state;
@@ -29,7 +35,10 @@ public final class ReadReplies {
     this.applier = applier;
   }
 
-  /** Answers the queries of one class with {@code answer}, instead of asking the state machine. */
+  /**
+   * Registers a query class that the peer answers itself with {@code answer}, instead of passing
+   * the query to the state machine.
+   */
   public void serve(Class<? extends Query<?>> type, Supplier<Object> answer) {
     ownQueries.put(type, answer);
   }
@@ -38,18 +47,25 @@ public final class ReadReplies {
     return freshness;
   }
 
-  /** Whether the current state satisfies {@code consistency}, in any role. */
+  /**
+   * Returns true if the peer's current state satisfies {@code consistency} without contacting a
+   * leader. The result is valid in any role.
+   */
   public boolean isFreshEnough(ReadConsistency consistency) {
     return freshness.allows(consistency, applier.lastApplied(), context.nanoTime());
   }
 
-  /** Records that no write that was acknowledged before {@code nanos} lies beyond {@code index}. */
+  /**
+   * Records a confirmed read index: every write that was acknowledged before the time {@code nanos}
+   * is at or before {@code index} in the log. Once the peer has applied that index, it can use this
+   * information to answer reads that allow bounded staleness.
+   */
   public void confirmed(long nanos, LogIndex index) {
     freshness.confirmed(nanos, index, applier.lastApplied());
   }
 
   public void answer(ReadRequest<?> read) {
-    @SuppressWarnings("unchecked") // Only the state machine's results are sent to it.
+    @SuppressWarnings("unchecked") // The recipient is only sent the result of its own query.
     var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
     try {
       requireExistingIndex(read.consistency());
@@ -63,9 +79,12 @@ public final class ReadReplies {
   }
 
   /**
-   * Refuses an {@code AtLeast} read whose index the group has not committed. If this peer has not
-   * applied the index, the read has first waited for ReadIndex. After ReadIndex, this peer has
-   * applied every index that a client can have received before the read.
+   * Rejects an {@code AtLeast} read whose index the group has not committed.
+   *
+   * <p>If this peer had not applied the requested index when the read arrived, the read has already
+   * waited for the ReadIndex protocol (thesis §6.4). After that wait, this peer has applied every
+   * index that a client can have received before it sent the read, so an index that is still not
+   * applied cannot be a valid result of this group.
    */
   private void requireExistingIndex(ReadConsistency consistency) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast
@@ -85,7 +104,10 @@ public final class ReadReplies {
     }
   }
 
-  /** Refuses a read, because the limit of pending reads is reached. */
+  /**
+   * Rejects a read with {@code Overloaded}, because the peer has reached its limit of pending
+   * reads.
+   */
   public void refuseAsOverloaded(ReadRequest<?> read) {
     var max = context.settings().limits().maxPendingReads();
     read.replyTo()

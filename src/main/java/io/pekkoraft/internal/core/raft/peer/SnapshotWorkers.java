@@ -11,8 +11,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * The child actors of a peer that read and write snapshots. They block, so they run on their own
- * dispatcher.
+ * The child actors of a peer that read and write snapshots. These actors perform blocking I/O, so
+ * they run on a separate dispatcher.
  *
  * @param cancellationFlag cancels the current work of {@code writer} when the peer stops
  */

@@ -6,12 +6,14 @@ import io.pekkoraft.admin.Problem;
 import java.util.Optional;
 
 /**
- * Remembers that a peer's state could not be restored from a snapshot, because it does not survive
- * serialization. Only the application can correct that, so the status and the errors must not
- * suggest waiting.
+ * Records that a peer cannot take usable snapshots, because the state of its state machine does not
+ * survive serialization: the state cannot be written, cannot be read back, or is read back as a
+ * different state. Only a change to the application can correct this fault, so the peer's status
+ * and errors must not suggest waiting.
  *
- * <p>The peer keeps serving. It discards no log entries without a verified snapshot, so its log
- * still has everything that was acknowledged, and a corrected release rebuilds the state from it.
+ * <p>The peer keeps serving requests until its log runs out of memory. It never discards log
+ * entries without a verified snapshot, so its log still contains everything that was acknowledged,
+ * and a corrected release of the application rebuilds the state from the log.
  */
 public final class StateFault {
   private final PeerSnapshots snapshots;
@@ -28,17 +30,24 @@ public final class StateFault {
     this.reason = Optional.of(reason);
   }
 
-  /** Records that a later state has survived, for example because a command removed the value. */
+  /**
+   * Clears the fault because a later state has survived serialization, for example after a command
+   * removed the offending value.
+   */
   public void clear() {
     reason = Optional.empty();
   }
 
-  /** A snapshot that includes the faulty state's index has been verified, so it ends the fault. */
+  /**
+   * Returns the reason for the fault, or empty if no fault is known. The fault no longer applies
+   * once a snapshot includes the index at which it was found, because that snapshot has been
+   * verified.
+   */
   private Optional<String> reason() {
     return reason.filter(text -> !snapshots.includes(foundAt));
   }
 
-  /** The problem for the peer's status; empty if no fault is known. */
+  /** Returns the problem to report in the peer's status, or empty if no fault is known. */
   public Optional<Problem> problem() {
     return reason()
         .map(
@@ -53,7 +62,10 @@ public final class StateFault {
                             + " its log is full."));
   }
 
-  /** The error for a command for which the log has no space; empty if no fault is known. */
+  /**
+   * Returns the error with which to reject a command when the log is full as a result of this
+   * fault, or empty if no fault is known.
+   */
   public Optional<CommandRefused> refusal(String group) {
     return reason()
         .map(

@@ -7,9 +7,12 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Delays the reply to a {@code TransferLeadership} request until the former leader knows the next
- * leader. The result is not known earlier: the former leader steps down when the election begins,
- * and a peer other than the successor may win that election.
+ * Delays the reply to a {@code TransferLeadership} request until the former leader has learned
+ * which peer is the next leader. The result is not known earlier, because the former leader steps
+ * down when the election begins, and a peer other than the transfer target may win that election.
+ *
+ * <p>The request succeeds if the transfer target is elected. Otherwise it fails with {@code
+ * OutcomeUnknown}.
  */
 public final class TransferReply {
   private record Waiting(PeerId successor, ActorRef<StatusReply<PeerId>> replyTo) {}
@@ -32,7 +35,10 @@ public final class TransferReply {
             });
   }
 
-  /** Ends the wait, because the election timer has expired or this peer stops. */
+  /**
+   * Fails the pending request, if there is one, with {@code OutcomeUnknown}. Called when the
+   * election timer expires or this peer stops.
+   */
   public void abandon() {
     take().ifPresent(client -> fail(client, "the former leader has not heard from a new one"));
   }

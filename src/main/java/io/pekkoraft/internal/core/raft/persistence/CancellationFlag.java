@@ -7,8 +7,10 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Aborts the reading or writing of a snapshot when the peer stops. Otherwise the snapshot directory
- * would stay locked until the operation ends, and a restarted peer would have to wait for it.
+ * A flag that aborts the reading or writing of a snapshot when the peer stops. The snapshot's
+ * streams are wrapped so that they throw once the flag is set. Without this flag, the snapshot
+ * directory would stay locked until the operation completes, and a restarted peer would have to
+ * wait for the lock.
  */
 public final class CancellationFlag {
   private volatile boolean isCancelled;

@@ -7,39 +7,61 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The data that a state machine keeps on disk, as one run of its peer sees it.
+ * A peer's interface to the data that its state machine keeps on disk, outside the in-memory state
+ * object. For example, a replica of the event store keeps its events in a RocksDB database. An
+ * instance serves one peer from the time the peer starts until it stops.
  *
- * <p>A snapshot of such a state machine holds only the state object, and promises that the data on
- * disk is at least as new. So a follower can't install a leader's snapshot while its data is {@link
- * Behind}. It asks for a <em>copy</em> of the data, which travels outside Raft, and installs one of
- * the snapshots that its leaders go on offering when the copy has caught up. The data may always be
- * newer than the state object, because it results from committed entries only; the state machine
- * then ignores the changes that it already has.
+ * <p>A snapshot of such a state machine contains only the state object, and guarantees that the
+ * data on disk is at least as recent as that object. A follower therefore cannot install a leader's
+ * snapshot while its own data is {@link Behind}. Instead, the follower requests a <em>copy</em> of
+ * the data from another node, which is transferred outside of Raft. The leader keeps offering
+ * snapshots in the meantime, and the follower installs one of these snapshots once the copy has
+ * caught up.
+ *
+ * <p>The data on disk is always allowed to be more recent than the state object, because the data
+ * results from committed entries only. In that case the state machine ignores the changes that are
+ * already on disk.
  */
 public interface DiskState {
   /**
-   * The bytes by which a command may exceed {@code max-command-size}, so that a value of that size
-   * fits together with its keys.
+   * The number of bytes by which a command may exceed {@code max-command-size} if the state machine
+   * keeps data on disk. The allowance lets a value of that size fit in one command together with
+   * its keys.
    */
   int COMMAND_ALLOWANCE = 64 * 1024;
 
-  /** Receives notifications on any thread, and must not block. */
+  /**
+   * The callbacks through which the disk state notifies its peer. The methods may be called on any
+   * thread, and must not block.
+   */
   interface Listener {
-    /** The disk has caught up after {@link #isLagging} returned true. */
+    /**
+     * Called when the disk has caught up after {@link #isLagging} returned true, so that the peer
+     * can resume applying entries.
+     */
     void caughtUp();
 
-    /** Applied changes may be lost. The peer must stop, and restart from its snapshot. */
+    /**
+     * Called when changes that the peer has applied may have been lost. The peer must stop, and
+     * restart from its snapshot.
+     */
     void failed(Throwable cause);
   }
 
-  /** The disk could not be used. Unlike missing data, this is no reason to ask for a copy. */
+  /**
+   * Thrown if the disk could not be used. Unlike missing data, this failure is not a reason to
+   * request a copy of the data from another node.
+   */
   class Unavailable extends RuntimeException {
     protected Unavailable(String message, Throwable cause) {
       super(message, cause);
     }
   }
 
-  /** Thrown by the snapshot format if the data is older than the snapshot that it reads. */
+  /**
+   * Thrown by the snapshot format if the data on disk is older than the snapshot that is being
+   * read.
+   */
   final class Behind extends IOException {
     public Behind(String message) {
       super(message);
@@ -47,13 +69,17 @@ public interface DiskState {
   }
 
   /**
-   * How far a copy has got.
+   * The progress of copying the data from another node.
    *
-   * @param totalBytes 0 until the size is known
-   * @param problem why the copy stands still, if an operator should know
+   * @param totalBytes the size of the data to copy, or 0 until the size is known
+   * @param problem the reason why the copy has stalled, or empty if there is nothing to report to
+   *     an operator
    */
   record CopyProgress(long copiedBytes, long totalBytes, Optional<String> problem) {
-    /** Less than 1, because the writes since the start of the copy follow its last byte. */
+    /**
+     * Returns the fraction of the data that has been copied. The result stays below 1, because the
+     * writes made since the copy started still have to be transferred after the last byte.
+     */
     public double fraction() {
       return (double) copiedBytes / (totalBytes + 1);
     }
@@ -67,24 +93,39 @@ public interface DiskState {
   /** Called when the peer stops. */
   void stop();
 
-  /** Whether so many changes wait for the disk that the peer must not apply more entries. */
+  /**
+   * Returns true if so many changes are waiting to be written to disk that the peer must pause
+   * applying entries.
+   */
   boolean isLagging();
 
-  /** The free bytes of the disk beyond its reserve; negative if the disk is nearly full. */
+  /**
+   * Returns the free disk space in bytes, minus the space that is kept in reserve. The result is
+   * negative if the disk is nearly full.
+   */
   long spareBytes();
 
-  /** Names the full voters because of which this leader refuses writes; empty to accept them. */
+  /**
+   * Makes the state machine on a leader reject writes because a quorum would need a voter whose
+   * disk is nearly full, or makes it accept writes again.
+   *
+   * @param fullVoters the voters whose disks are nearly full, or an empty set to accept writes
+   */
   void refuseWrites(Set<PeerId> fullVoters);
 
   /**
-   * Has the data copied until it reaches the last snapshot that it was {@link Behind}. Called for
-   * each offer of a leader; a copy that is under way continues.
+   * Requests that the data be copied from another node until it is at least as recent as the last
+   * snapshot for which {@link Behind} was thrown. Called each time a leader offers a snapshot. A
+   * copy that is already in progress continues.
    *
-   * @param leader becomes the source, unless the copy has one that works
+   * @param leader the peer to copy from, unless the copy already has a working source
    */
   void requestCopy(PeerId leader);
 
-  /** Empty unless a copy is under way and has not yet caught up with its source. */
+  /**
+   * Returns the progress of the current copy, or empty if no copy is in progress or the copy has
+   * caught up with its source.
+   */
   Optional<CopyProgress> copyProgress();
 
   // Methods that block.

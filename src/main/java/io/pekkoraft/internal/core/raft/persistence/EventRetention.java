@@ -5,13 +5,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Computes how many of a journal's newest events a peer needs for its recovery. Older events can be
- * deleted. The first needed event is the oldest of these:
+ * Computes how many of the newest events in a peer's journal are needed to recover the peer. {@link
+ * RecoveredState} reports each event to this class, so that the persistence actor can determine
+ * which older events can be deleted.
+ *
+ * <p>The first needed event is the oldest of the following:
  *
  * <ul>
- *   <li>the first event that contains an entry of the log
- *   <li>the last {@link PeerEvent.Compacted}
- *   <li>the first event whose entries were all truncated since the last {@code Compacted}
+ *   <li>the first event that contains an entry that is still in the log
+ *   <li>the last {@link PeerEvent.Compacted} event, which records the current snapshot
+ *   <li>the first event whose entries were all truncated since the last {@code Compacted} event
  * </ul>
  */
 final class EventRetention {
@@ -20,22 +23,28 @@ final class EventRetention {
   /** The sequence number of the newest event. */
   private long count;
 
-  /** The event number of the last {@link PeerEvent.Compacted}; 1 if there is none. */
+  /**
+   * The sequence number of the last {@link PeerEvent.Compacted} event, or 1 if there is no such
+   * event.
+   */
   private long lastCompaction = 1;
 
   /**
-   * The number of the oldest event whose entries were all truncated since the last compaction;
-   * {@code Long.MAX_VALUE} if there is none. A replay still needs this event: without its entries,
-   * later appends and truncations would not match the last index of the log.
+   * The sequence number of the oldest event whose entries were all truncated since the last
+   * compaction, or {@code Long.MAX_VALUE} if there is no such event. A replay still needs this
+   * event, because without its entries, later appends and truncations would not match the last
+   * index of the log.
    */
   private long oldestTruncated = Long.MAX_VALUE;
 
-  /** The number of an event, and the range of its entries that have not been truncated. */
+  /**
+   * The sequence number of an event, and the range of its log entries that have not been truncated.
+   */
   private record EventEntries(long event, LogIndex first, LogIndex last) {}
 
   /**
-   * Counts an event. Must be called for each event, before the method that records its effect on
-   * the log.
+   * Advances the sequence number to the next event. Must be called for each event, before the
+   * method that records the event's effect on the log.
    */
   void countEvent() {
     count++;

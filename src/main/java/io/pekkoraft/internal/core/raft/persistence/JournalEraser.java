@@ -12,22 +12,23 @@ import org.apache.pekko.persistence.RecoveryCompleted;
 
 /**
  * Deletes the journal of a peer that has stopped and is no longer a member of its group. If a peer
- * with the same name is added to the group later, it starts with an empty journal, as a new
- * incarnation.
+ * with the same name is added to the group later, it starts with an empty journal and counts as a
+ * new incarnation, that is, as a different peer that has none of the old peer's votes or entries.
  */
 public record JournalEraser(PeerPersistence persistence) {
   /**
-   * The actor that deletes the journal and then stops.
+   * Returns the props of an actor that deletes the journal and then stops.
    *
-   * @param onDone receives the error if the journal could not be deleted, and an empty value if it
-   *     was deleted
+   * @param onDone receives the error if the journal could not be deleted, and an empty value if the
+   *     journal was deleted
    */
   public Props props(Consumer<Optional<Throwable>> onDone) {
     return Props.create(PersistentEraser.class, () -> new PersistentEraser(onDone));
   }
 
   /**
-   * This is an inner class, because the constructor of the superclass calls {@link
+   * The persistent actor that deletes the events. It is an inner class so that it can read the
+   * settings from the enclosing record: the constructor of the superclass calls {@link
    * #journalPluginId} before the fields of this class are set.
    */
   private final class PersistentEraser extends AbstractPersistentActor
@@ -53,7 +54,7 @@ public record JournalEraser(PeerPersistence persistence) {
       return PeerPersistence.NO_SNAPSHOT_PERSISTENCE;
     }
 
-    /** Replays no events; only the last sequence number is needed. */
+    /** Disables the replay of events, because only the last sequence number is needed. */
     @Override
     public Recovery recovery() {
       return Recovery.none();

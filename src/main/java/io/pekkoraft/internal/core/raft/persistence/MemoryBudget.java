@@ -9,34 +9,37 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Limits the bytes that all peers of an actor system together hold in their logs and in writes that
- * wait for the disk ({@code pekko-raft.memory-budget}).
+ * Limits the total memory that the peers of an actor system use for their Raft logs and for writes
+ * that are waiting for the disk ({@code pekko-raft.memory-budget}). Each peer reports its usage
+ * through an {@link Account}.
  *
- * <p>When more than half of the budget is used, peers are asked to take snapshots, so that they can
- * discard entries.
+ * <p>When more than half of the budget is in use, peers are asked to take snapshots, so that they
+ * can discard log entries.
  *
- * <p>A peer whose snapshots fail cannot discard anything. If it could fill the whole budget, it
- * would stop the journal and the locks of its node as well. So each peer may fill only a part of
- * the memory that the other peers leave {@linkplain Account#available available} to it, and only
- * its own group rejects commands when it reaches that limit. For example, a leader whose snapshots
- * fail stops at 64 MiB of a budget of 128 MiB, and a second such leader at 32 MiB. Network switches
- * share their buffers in the same way (Choudhury and Hahne, "Dynamic Queue Length Thresholds for
- * Shared-Memory Packet Switches", 1998).
+ * <p>A peer whose snapshots fail cannot discard anything. If such a peer could fill the whole
+ * budget, it would also block the other groups on its node, such as those of the replicated journal
+ * and the distributed locks. Each peer may therefore fill only a part of the memory that the other
+ * peers leave {@linkplain Account#available available}, and only its own group rejects commands
+ * when it reaches that limit. For example, with a budget of 128 MiB, a leader whose snapshots fail
+ * rejects commands once it holds 64 MiB, and a second such leader once it holds 32 MiB. Network
+ * switches share their buffers in the same way (Choudhury and Hahne, "Dynamic Queue Length
+ * Thresholds for Shared-Memory Packet Switches", 1998).
  *
- * <p>Thread-safe.
+ * <p>This class is thread-safe.
  */
 public final class MemoryBudget implements Extension {
   private static final String KEY = "pekko-raft.memory-budget";
 
   /**
-   * With {@code auto}, the budget is the heap size divided by this number. An entry may be in
-   * memory several times, and the application needs memory as well.
+   * With the setting {@code auto}, the budget is the maximum heap size divided by this number. The
+   * rest of the heap is left free because a log entry may be in memory several times, and the
+   * application needs memory as well.
    */
   private static final int AUTO_HEAP_DIVISOR = 4;
 
   /**
-   * The smallest change of a peer's usage that is recorded. Smaller changes are ignored, so that
-   * most updates take no lock.
+   * The smallest change in a peer's usage that is recorded in the total. Smaller changes are
+   * ignored, so that most updates do not acquire the lock.
    */
   private static final long MIN_CHANGE_BYTES = 64 * 1024;
 
@@ -45,26 +48,38 @@ public final class MemoryBudget implements Extension {
           system -> of(system.settings().config(), Runtime.getRuntime().maxMemory()));
 
   /**
-   * What the event store takes of the budget. Its logs need little heap, since they unload applied
-   * entries. These still count in {@link #used}, because a restart loads them, before the shares
-   * fill.
+   * The fractions of the budget that the event store uses for its caches and queues. For example, a
+   * share with the divisor 8 is an eighth of the budget.
+   *
+   * <p>The event store can use this memory because its Raft logs need little heap: they unload
+   * entries that have been applied. The unloaded entries still count in {@link #used}, because a
+   * restarted peer loads them again. That happens before the caches and queues have filled.
    */
   public enum Share {
-    /** The events that were read together with a snapshot, until their replay. */
+    /**
+     * The share for events that were prefetched together with an entity's snapshot, and are kept
+     * until the entity replays them.
+     */
     RECOVERIES(16),
 
-    /** The pages that queries have read ahead. */
+    /** The share for the pages that queries have read ahead. */
     QUERIES(8),
-    /** The requests that wait in the writers, except large writes. */
+    /**
+     * The share for requests, except large writes, that are queued in the writers. A writer is the
+     * actor that validates and batches the requests of one group of the event store.
+     */
     REQUESTS(8),
 
-    /** The heads that the writers have cached. */
+    /**
+     * The share for the head records (the sequence numbers of entities) that the event store's
+     * writers have cached.
+     */
     HEADS(16),
 
-    /** The large writes that wait in the writers. */
+    /** The share for large writes that are queued in the event store's writers. */
     LARGE_WRITES(16),
 
-    /** Large values on their way from or to other nodes. */
+    /** The share for large values that are being transferred from or to other nodes. */
     TRANSFERS(8);
 
     private final int divisor;
@@ -77,17 +92,22 @@ public final class MemoryBudget implements Extension {
   private final long max;
   private final List<Account> accounts = new ArrayList<>();
 
-  /** The size of {@link #accounts}, for readers that take no lock. */
+  /** The size of {@link #accounts}, kept separately so that it can be read without the lock. */
   private volatile int peers;
 
   private volatile long used;
 
-  /** The sum of the bytes that the peers could not free when they were last asked to. */
+  /**
+   * The total number of bytes that the peers could not free when they were last asked to free
+   * memory.
+   */
   private long unfreeable;
 
   /**
+   * Creates a budget of the given size.
+   *
    * @param max the budget in bytes, at least 64 KiB
-   * @throws IllegalArgumentException if {@code max} is smaller
+   * @throws IllegalArgumentException if {@code max} is less than 64 KiB
    */
   public MemoryBudget(long max) {
     if (max < MIN_CHANGE_BYTES) {
@@ -97,7 +117,7 @@ public final class MemoryBudget implements Extension {
     this.max = max;
   }
 
-  /** The budget of an actor system. */
+  /** Returns the budget that all peers of the actor system share. */
   public static MemoryBudget get(ActorSystem<?> system) {
     return ID.apply(system);
   }
@@ -110,12 +130,12 @@ public final class MemoryBudget implements Extension {
     return config.getString(KEY).equals("auto");
   }
 
-  /** A budget without a limit. */
+  /** Creates a budget without a limit. */
   public static MemoryBudget unlimited() {
     return new MemoryBudget(Long.MAX_VALUE);
   }
 
-  /** The budget in bytes. */
+  /** Returns the size of the budget in bytes. */
   public long max() {
     return max;
   }
@@ -124,21 +144,22 @@ public final class MemoryBudget implements Extension {
     return max / share.divisor;
   }
 
-  /** The budget divided by the number of peers, in bytes. */
+  /** Returns the budget divided by the number of peers, in bytes. */
   public long sharePerPeer() {
     return max / Math.max(1, peers);
   }
 
-  /** The used part of the budget in bytes. */
+  /** Returns the number of bytes that all peers together have reported as used. */
   public long used() {
     return used;
   }
 
   /**
-   * Opens an account, with which a peer reports the memory that it holds.
+   * Opens an account, through which a peer reports the memory that it holds.
    *
-   * @param requestSnapshot asks the peer to take a snapshot if {@link Account#isAskedToFreeMemory}
-   *     is true. It is called on any thread and must not block
+   * @param requestSnapshot a callback that prompts the peer to check {@link
+   *     Account#isAskedToFreeMemory}, and to take a snapshot if the result is true. The callback
+   *     may run on any thread and must not block
    */
   public synchronized Account open(Runnable requestSnapshot) {
     var account = new Account(requestSnapshot);
@@ -171,10 +192,14 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * The largest account whose peer was not asked in the current round. If all eligible peers were
-   * asked, returns null and starts a new round. Accounts with less than half of the average size
-   * are not eligible, because their snapshots would free very little. Memory that cannot be freed
-   * does not count in the average, so that one large account does not exclude all small ones.
+   * Returns the largest eligible account whose peer has not been asked to free memory in the
+   * current round. In one round, each eligible peer is asked at most once. If all eligible peers
+   * have been asked, this method returns null and starts a new round.
+   *
+   * <p>An account is not eligible if its peer is still freeing memory, or if it holds less than
+   * half of the average size, because a snapshot would then free very little. Memory that cannot be
+   * freed does not count toward the average, so that one large account does not exclude all small
+   * accounts.
    */
   private Account nextAccountToAsk() {
     var minBytes = (used - unfreeable) / accounts.size() / 2;
@@ -214,12 +239,15 @@ public final class MemoryBudget implements Extension {
     account.unfreeable = bytes;
   }
 
-  /** The memory that one peer holds. Used by one thread at a time. */
+  /**
+   * Tracks the memory that one peer holds. An account must be used by only one thread at a time.
+   */
   public final class Account {
     private final Runnable requestSnapshot;
 
     /**
-     * The part of {@link #used} that this account contributes. It lags behind {@link #exactBytes}.
+     * The number of bytes that this account contributes to {@link #used}. The value lags behind
+     * {@link #exactBytes}, because small changes are not recorded.
      */
     private long bytes;
 
@@ -227,12 +255,14 @@ public final class MemoryBudget implements Extension {
     private volatile boolean asked;
 
     /**
-     * Whether the peer was asked to free memory in the current round. A round ends when all
-     * eligible peers have been asked.
+     * True if the peer has been asked to free memory in the current round. A round is complete when
+     * all eligible peers have been asked.
      */
     private boolean askedThisRound;
 
-    /** The size in bytes that remained when the peer had freed as much as it could. */
+    /**
+     * The number of bytes that the peer still held after it last freed as much memory as it could.
+     */
     private long unfreeable;
 
     private Account(Runnable requestSnapshot) {
@@ -247,23 +277,23 @@ public final class MemoryBudget implements Extension {
       }
     }
 
-    /** The number of bytes that the peer holds. */
+    /** Returns the number of bytes that the peer last reported. */
     public long usedBytes() {
       return exactBytes;
     }
 
     /**
-     * The bytes of the budget that the other peers do not hold. The result is at least half of an
-     * equal share, so that a small group keeps working even if the others exceed the budget, as
-     * they may after a restart with a smaller heap.
+     * Returns the number of bytes of the budget that the other peers do not hold. The result is at
+     * least half of an equal share of the budget, so that a small group keeps working even if the
+     * other peers exceed the budget, as they may after a restart with a smaller heap.
      */
     public long available() {
       return Math.max(max - (used - bytes), Math.max(sharePerPeer() / 2, MIN_CHANGE_BYTES));
     }
 
     /**
-     * Whether the peer was asked to free memory and has not {@linkplain #finishedFreeing finished}
-     * yet.
+     * Returns true if the peer has been asked to free memory and has not {@linkplain
+     * #finishedFreeing finished} yet.
      */
     public boolean isAskedToFreeMemory() {
       return asked;
@@ -283,7 +313,8 @@ public final class MemoryBudget implements Extension {
     /** Closes the account when the peer stops. */
     public void close() {
       synchronized (MemoryBudget.this) {
-        finishedFreeing(); // Under the lock, because another thread may be asking this peer.
+        // Hold the lock here, because another thread may be asking this peer to free memory.
+        finishedFreeing();
         if (accounts.remove(this)) {
           peers = accounts.size();
           resize(this, 0);

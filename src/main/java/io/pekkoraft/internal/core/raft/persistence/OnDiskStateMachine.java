@@ -4,11 +4,21 @@ import io.pekkoraft.PeerId;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** A state machine that may keep data on disk, outside its state object (thesis §5.2). */
+/**
+ * A state machine that may keep data on disk, outside its in-memory state object (thesis §5.2), as
+ * the replicas of the event store do. The peer uses this interface to obtain the {@link DiskState}
+ * through which it coordinates that data with its snapshots.
+ */
 public interface OnDiskStateMachine {
-  /** Names the peer that runs this state machine. Called once, at its start; does not block. */
+  /**
+   * Informs the state machine which peer runs it. Called once, when the peer starts. Must not
+   * block.
+   */
   void attach(ActorSystem<?> system, String group, PeerId peer);
 
-  /** The data of the peer; empty if the whole state is in the state object. */
+  /**
+   * Returns the interface to the peer's data on disk, or empty if the whole state is in the state
+   * object.
+   */
   Optional<DiskState> diskState();
 }

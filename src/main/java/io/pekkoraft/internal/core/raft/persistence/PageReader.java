@@ -12,8 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the entries of one page of the {@link RetainedLog} from a replay, and sends them to the
- * peer.
+ * Reads a page (a range of consecutive log entries) back from the peer's journal. A leader needs
+ * such a page for a follower that is missing entries that are no longer in the leader's memory.
+ *
+ * <p>{@link RetainedLog} determines which journal events contain the page. This listener collects
+ * the entries while those events are replayed, and then sends {@code EntriesRead} to the peer. If
+ * the replay fails or part of the page is missing, it sends {@code EntriesNotRead}.
  */
 final class PageReader implements JournalReplay.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(PageReader.class);
@@ -24,7 +28,10 @@ final class PageReader implements JournalReplay.Listener {
   private EntryList entries = new EntryList();
   private long lastSequenceNr;
 
-  /** Whether the journal has deleted some of the events since the page was located. */
+  /**
+   * True if part of the page is missing, because the journal has deleted some of the events since
+   * the page was located.
+   */
   private boolean hasGap;
 
   PageReader(long number, RetainedLog.Location page, ActorRef<SelfMessage> peer) {
@@ -43,7 +50,10 @@ final class PageReader implements JournalReplay.Listener {
     return RetainedLog.bytesOf(event);
   }
 
-  /** An event replaces the earlier entries from its first index on, because they were truncated. */
+  /**
+   * Adds the entries of an event to the page. The event replaces any entries already collected from
+   * its first index on, because those entries were truncated from the log.
+   */
   private void add(EntriesAppended appended) {
     var slot = countThrough(appended.first().previous());
     hasGap |= slot > entries.size();

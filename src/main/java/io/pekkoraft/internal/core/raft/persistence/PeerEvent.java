@@ -13,11 +13,18 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;
 
 /**
- * An event in the journal of a peer. Every event that was ever written must remain readable. So
- * don't add a field to an existing event: add a new event.
+ * An event in the journal of a peer: one change to the peer's identity, term, vote, log or
+ * snapshot. {@link PeerPersistence} writes these events, and {@link RecoveredState} rebuilds the
+ * peer's state from them after a restart.
+ *
+ * <p>Every event that was ever written must remain readable, so do not add a field to an existing
+ * event. Add a new event instead.
  */
 public sealed interface PeerEvent {
-  /** The first event that a new peer writes. */
+  /**
+   * The first event that a new peer writes. It records the peer's incarnation, which distinguishes
+   * this peer from an earlier peer that had the same name but a different journal.
+   */
   record PeerCreated(Incarnation incarnation) implements PeerEvent {}
 
   /**
@@ -27,34 +34,40 @@ public sealed interface PeerEvent {
   record IncarnationMismatch(GroupId reportingGroup) implements PeerEvent {}
 
   /**
-   * The peer has formed or joined this group.
+   * The peer has bootstrapped or joined the group {@code group}.
    *
-   * @param initialConfiguration the initial configuration of the group, if this peer is one of its
-   *     founders; {@link Configuration#NONE} otherwise
+   * @param initialConfiguration the initial configuration of the group if this peer is one of its
+   *     founding members, and {@link Configuration#NONE} otherwise
    */
   record GroupJoined(GroupId group, Configuration initialConfiguration) implements PeerEvent {}
 
   /**
-   * An operator has made this peer the only member of a new group. The peer keeps its log; the
-   * configurations in it are ignored.
+   * An operator has made this peer the only member of a new group, in order to recover from the
+   * loss of a quorum. The peer keeps its log, but the configuration entries in the log are ignored.
    */
   record GroupForced(PeerIdentity identity) implements PeerEvent {}
 
   /**
-   * The only peer of a forced group has to continue at this index, and in the term with the same
-   * number. Before it serves, it replaces its whole log by a snapshot at that position.
+   * The peer must continue at {@code index}, and in the term with the same number. Before the peer
+   * serves requests, it replaces its whole log with a snapshot at that position (see {@code
+   * LogRenewal}).
+   *
+   * <p>Terms and indexes serve as fencing tokens, so they must exceed those of any former group
+   * with the same name. The event is written for the only peer of a group that an operator has
+   * forced (see {@link GroupForced}), and for the founding members of a group that does not start
+   * at index 1.
    */
   record NewStartDue(LogIndex index) implements PeerEvent {}
 
   /** The peer has entered a newer term, and has not voted in it yet (§5.1). */
   record TermStarted(Term term) implements PeerEvent {}
 
-  /** The peer has voted in this term (§5.2). */
+  /** The peer has voted for {@code candidate} in {@code term} (§5.2). */
   record VoteCast(Term term, PeerId candidate) implements PeerEvent {}
 
   /**
-   * The peer may have promised a leader not to vote while that leader's lease lasts (thesis
-   * §6.4.1). The peer must keep this promise after a restart.
+   * The peer may have promised a leader not to vote for the duration of that leader's lease (thesis
+   * §6.4.1). The event is stored because the peer must keep this promise after a restart.
    *
    * @param nanos the longest duration of such a promise, in nanoseconds
    */
@@ -71,12 +84,16 @@ public sealed interface PeerEvent {
     }
   }
 
-  /** The entries from {@code first} on were removed (§5.3). */
+  /**
+   * The log entries from index {@code first} on were removed, because they conflicted with the
+   * leader's log (§5.3).
+   */
   record LogTruncated(LogIndex first) implements PeerEvent {}
 
   /**
-   * A snapshot replaces the log up to {@code base} (§7). This event repeats everything that the
-   * journal contains besides entries, so that older events can be deleted.
+   * A snapshot has replaced the log up to and including {@code base} (§7). This event repeats the
+   * peer's identity, term, vote and lease promise, so that the older events that recorded them can
+   * be deleted.
    *
    * @param leaseNanos the longest duration of a lease promise, in nanoseconds; see {@link
    *     LeasePromised}
@@ -93,14 +110,18 @@ public sealed interface PeerEvent {
       implements PeerEvent {}
 
   /**
-   * Records whether the journal has everything that the peer has acknowledged. {@link
-   * PeerPersistence} repeats this event after each {@link Compacted}.
+   * Records whether the journal contains everything that the peer has acknowledged. A peer whose
+   * journal may have lost such data is <em>incomplete</em>, and does not vote until a leader has
+   * repaired it. {@link PeerPersistence} repeats this event after each {@link Compacted} event,
+   * unless the value is the initial one, so that the information survives the deletion of older
+   * events.
    *
-   * @param journalLoss identifies the last loss of writes that the journal had detected at this
-   *     time; 0 if there was none. After any other loss the peer is incomplete
+   * @param journalLoss identifies the last loss of writes that the journal had detected when this
+   *     event was written, or 0 if it had detected no loss. If the journal reports a different
+   *     value during recovery, it has lost writes again, and the peer is incomplete
    */
   record Completeness(boolean isComplete, long journalLoss) implements PeerEvent {
-    /** Applies to a journal without such an event. */
+    /** The value that applies to a journal that contains no {@code Completeness} event. */
     static final Completeness INITIAL = new Completeness(true, 0);
   }
 }

@@ -10,10 +10,16 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Collects the events of a peer and sends them to its persistence actor, with one write in progress
- * at a time. An event is staged while it waits for its write, and durable once the persistence
- * actor has confirmed that write. Events are numbered from 1. A message that relies on persistent
- * state, such as a vote or an acknowledgement, must wait until the corresponding event is durable.
+ * Collects the {@link PeerEvent}s of a peer and sends them in batches to its persistence actor
+ * ({@link PeerPersistence}). Only one write is in progress at a time, and the events that arrive
+ * meanwhile are combined into the next write.
+ *
+ * <p>An event is <em>staged</em> while it waits for its write, and <em>durable</em> once the
+ * persistence actor has confirmed that write. Events are numbered from 1 each time the peer starts.
+ * A message that relies on persistent state, such as a vote or an acknowledgement, must not be sent
+ * until the corresponding event is durable. For example, after staging its vote, a candidate
+ * remembers {@link #lastStagedEvent}, and counts the vote only when {@link #isDurable} returns true
+ * for that number.
  */
 public final class PeerEventWriter {
   private final ActorRef<PeerPersistence.Command> persistence;
@@ -29,18 +35,23 @@ public final class PeerEventWriter {
   /** The number of the last durable event. */
   private long lastDurableEvent;
 
-  /** The size of the entries in the current write; 0 if there is none. */
+  /** The size in bytes of the log entries in the current write, or 0 if no write is in progress. */
   private long writingBytes;
 
-  /** The last index of the log after all events that were sent to the persistence actor. */
+  /**
+   * The last index that the log on disk will have once all events sent to the persistence actor are
+   * written.
+   */
   private LogIndex lastSentIndex;
 
   private LogIndex lastDurableIndex;
   private PeerPersistence.Retain retention = PeerPersistence.Retain.ALL;
 
   /**
-   * @param maxWriteBytes the maximum size of the entries in one write; a larger batch is written
-   *     alone
+   * Creates a writer for a peer that has recovered its journal.
+   *
+   * @param maxWriteBytes the maximum size of the log entries in one write. A single batch of
+   *     entries that exceeds this size is written alone
    * @param recoveredIndex the last index of the log on disk
    * @param nanoTime a monotonic clock, in nanoseconds
    */
@@ -65,31 +76,36 @@ public final class PeerEventWriter {
     }
   }
 
-  /** The number of the last event that was passed to {@link #stage}, even if it is durable now. */
+  /**
+   * Returns the number of the last event that was passed to {@link #stage}, whether or not that
+   * event is durable yet.
+   */
   public long lastStagedEvent() {
     return staged.lastNumber();
   }
 
-  /** Whether all events up to {@code number} are durable. */
+  /** Returns true if all events up to and including {@code number} are durable. */
   public boolean isDurable(long number) {
     return lastDurableEvent >= number;
   }
 
-  /** The index of the last durable entry of the log. */
+  /** Returns the index of the last durable entry of the log. */
   public LogIndex durableIndex() {
     return lastDurableIndex;
   }
 
-  /** The size in bytes of the staged entries. */
+  /** Returns the size in bytes of the log entries that are waiting for their write to start. */
   public long stagedBytes() {
     return staged.bytes();
   }
 
   /**
-   * The approximate memory in bytes of all events that are not durable yet. Events that are being
-   * written are in memory three times: as a batch, serialized, and as the journal's record. Staged
-   * events usually share their batches with the in-memory log. They are still counted, because
-   * compaction may remove a batch from the log before it is written.
+   * Returns the approximate memory, in bytes, of all events that are not durable yet.
+   *
+   * <p>Events that are being written are counted three times, because they are in memory as a
+   * batch, in serialized form, and as the journal's record. Staged events usually share their
+   * batches with the in-memory log. They are still counted, because compaction may remove a batch
+   * from the log before the batch is written.
    */
   public long heapBytes() {
     return staged.bytes() + 3 * writingBytes;
@@ -99,7 +115,10 @@ public final class PeerEventWriter {
     persistence.tell(read);
   }
 
-  /** Tells the persistence actor which entries to retain, if that has changed. */
+  /**
+   * Tells the persistence actor which log entries to retain for followers, if the requirement has
+   * changed since the last call.
+   */
   public void retain(PeerPersistence.Retain needed) {
     if (!needed.equals(retention)) {
       retention = needed;
@@ -111,22 +130,24 @@ public final class PeerEventWriter {
     persistence.tell(new PeerPersistence.Discard(index));
   }
 
-  /** Whether a write is in progress. */
+  /** Returns true if a write is in progress. */
   public boolean isWriting() {
     return lastSentEvent > lastDurableEvent;
   }
 
-  /** How long the current write has been in progress; zero if there is none. */
+  /**
+   * Returns how long the current write has been in progress, or zero if no write is in progress.
+   */
   public Duration writingFor() {
     return isWriting() ? Duration.ofNanos(nanoTime.getAsLong() - sentAtNanos) : Duration.ZERO;
   }
 
-  /** The number of the last durable event. */
+  /** Returns the number of the last durable event. */
   public long lastDurableEvent() {
     return lastDurableEvent;
   }
 
-  /** Starts a write of the staged events, unless one is in progress. */
+  /** Starts writing the staged events, unless a write is already in progress. */
   public void flush() {
     if (staged.isEmpty() || isWriting()) {
       return;

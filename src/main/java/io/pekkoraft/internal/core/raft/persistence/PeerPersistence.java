@@ -25,14 +25,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the term, the vote and the log of a peer, in a child actor. The peer does not persist
- * them itself, because a persistent actor handles no messages while it persists, and the peer must
- * keep receiving heartbeats.
+ * Persists the term, the vote and the log of a peer as {@link PeerEvent}s in a Pekko Persistence
+ * journal. This record holds the settings, and {@link #factory} provides the <em>persistence
+ * actor</em>, a child of the peer that performs the writes. The peer does not persist the events
+ * itself, because a persistent actor handles no messages while it persists, and the peer must keep
+ * receiving heartbeats.
  *
- * <p>The persistence actor is a classic persistent actor. A typed one can delete events only after
- * it has saved a snapshot in Pekko's snapshot store, which peers do not use.
+ * <p>The persistence actor also replays the journal when the peer starts, reads old log entries
+ * back for followers that are far behind, and deletes the events that are no longer needed.
  *
- * @param persistenceId identifies the journal
+ * <p>The persistence actor is a classic persistent actor, because a typed persistent actor can
+ * delete events only after it has saved a snapshot in Pekko's snapshot store, which peers do not
+ * use.
+ *
+ * @param persistenceId the persistence id under which the peer's events are stored
  * @param journalPluginId the path of the journal plugin in the configuration
  * @param keepBytes the maximum size of the entries that are retained for followers after a snapshot
  */
@@ -43,7 +49,7 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    */
   static final String NO_SNAPSHOT_PERSISTENCE = "pekko.persistence.no-snapshot-store";
 
-  /** Precedes {@code group/peer} in a persistence id. */
+  /** The prefix of a peer's persistence id. The rest of the id is {@code group/peer}. */
   public static final String ID_PREFIX = "raft|";
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerPersistence.class);
@@ -54,42 +60,49 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     /**
      * Spawns the persistence actor as a child of the peer.
      *
-     * @param peer the context of the peer
-     * @param replyTo receives {@link SelfMessage.Recovered} first, then {@link Stored} for each
+     * @param peer the actor context of the peer
+     * @param replyTo receives {@link SelfMessage.Recovered} first, and then {@link Stored} for each
      *     write. After {@link PersistenceFailed}, the persistence actor has stopped, and it is
      *     unknown whether the last write is on disk
      */
     ActorRef<Command> spawn(ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher);
   }
 
-  /** A request of the peer to its persistence actor. */
+  /** A request from the peer to its persistence actor. */
   public sealed interface Command {}
 
   /**
-   * Writes all {@code events} or none.
+   * Writes {@code events} atomically.
    *
-   * @param lastEventNumber the number that the {@link PeerEventWriter} gave to the last of these
-   *     events; {@link Stored} repeats it
+   * @param lastEventNumber the number that the {@link PeerEventWriter} assigned to the last of
+   *     these events. The {@link Stored} reply repeats this number
    */
   public record Write(long lastEventNumber, List<PeerEvent> events) implements Command {}
 
   /**
-   * Reads the durable entry at {@code index}, and its neighbors up to about {@code maxBytes}. The
-   * reply is a {@link SelfMessage.JournalRead} with the same {@code number}.
+   * Reads the durable log entry at {@code index} from the journal, together with neighboring
+   * entries up to a total of about {@code maxBytes}. The reply is a {@link SelfMessage.JournalRead}
+   * with the same {@code number}.
    */
   public record Read(long number, LogIndex index, long maxBytes) implements Command {}
 
   /**
-   * Sets which entries the journal retains although a snapshot includes them.
+   * Sets which log entries the journal retains even though a snapshot includes them. Retained
+   * entries let a leader bring a follower up to date without sending it a snapshot.
    *
-   * @param after some peer may lack the entries after this index; they are retained up to {@code
-   *     keepBytes}
-   * @param pinnedAfter a follower that gets a snapshot needs the entries after this index
-   * @param pinBytes how far these entries may exceed {@code keepBytes}
+   * @param after the index after which some peer may be missing entries. Those entries are retained
+   *     up to a total size of {@code keepBytes}
+   * @param pinnedAfter the index after which a follower that is catching up from a snapshot needs
+   *     the entries, or empty if no follower needs such entries
+   * @param pinBytes the number of bytes by which the entries after {@code pinnedAfter} may exceed
+   *     {@code keepBytes}
    */
   public record Retain(LogIndex after, Optional<LogIndex> pinnedAfter, long pinBytes)
       implements Command {
-    /** Applies until the peer knows better. */
+    /**
+     * Retains all entries, up to {@code keepBytes}. This value applies until the peer learns which
+     * entries the other peers have stored.
+     */
     static final Retain ALL = unpinned(LogIndex.ZERO);
 
     public static Retain unpinned(LogIndex after) {
@@ -97,10 +110,14 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     }
   }
 
-  /** From the next snapshot on, no {@link Retain} keeps the entries through this index. */
+  /**
+   * Stops retaining the log entries up to and including {@code through} for followers, regardless
+   * of any {@link Retain} request. The request does not delete anything itself: the entries are
+   * released when the next snapshot is recorded.
+   */
   record Discard(LogIndex through) implements Command {}
 
-  /** The journal has been replayed, or has failed to do so. */
+  /** Notifies the persistence actor that the replay of its journal has completed or failed. */
   private record ReplayEnded(Optional<Throwable> failure) {}
 
   public static String persistenceId(String group, PeerId peer) {
@@ -108,10 +125,11 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
   }
 
   /**
-   * Returns a factory for this store.
+   * Returns a factory that spawns the persistence actor with these settings.
    *
-   * @param journalLoss identifies the last loss of acknowledged writes that the journal has
-   *     detected, also before a restart; 0 if there was none. It is read after the replay
+   * @param journalLoss supplies a number that identifies the last loss of acknowledged writes that
+   *     the journal has detected, including a loss detected before a restart, or 0 if it has
+   *     detected no loss. The supplier is called after the replay
    */
   public Factory factory(LongSupplier journalLoss) {
     return (peer, replyTo, dispatcher) -> {
@@ -125,8 +143,9 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
   }
 
   /**
-   * This is an inner class, because the constructor of the superclass calls {@link
-   * #journalPluginId} before the fields of this class are set.
+   * The persistence actor. It is an inner class so that it can read the settings from the enclosing
+   * record: the constructor of the superclass calls {@link #journalPluginId} before the fields of
+   * this class are set.
    */
   private final class PersistentPersistence extends AbstractPersistentActor
       implements RecoveryPermitMailbox.Exempt {
@@ -159,8 +178,9 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     }
 
     /**
-     * Only reads the last sequence number. The events are replayed in pages, because the retained
-     * entries need not fit in memory.
+     * Limits Pekko's own recovery to reading the last sequence number. The actor then replays the
+     * events itself, in pages, because the entries that are retained for followers may not fit in
+     * memory.
      */
     @Override
     public Recovery recovery() {
@@ -181,8 +201,9 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     }
 
     /**
-     * Changes the state from the replaying actor. The persistence actor gets no commands before the
-     * peer has recovered.
+     * Applies the replayed events to the state of the persistence actor. The callbacks run in the
+     * child actor that performs the replay. Sharing the state in this way is safe, because the
+     * persistence actor receives no commands until the peer has recovered.
      */
     private final class RecoveryListener implements JournalReplay.Listener {
       private final ActorRef<ReplayEnded> persistence = Adapter.toTyped(getSelf());
@@ -239,8 +260,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     }
 
     /**
-     * Persists the events. If one of them contradicts the earlier events, none is written and the
-     * store fails.
+     * Persists the events of a write. If any of the events contradicts the earlier events, nothing
+     * is written and the persistence actor fails.
      */
     private void onWrite(Write write) {
       try {
@@ -253,7 +274,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
       unconfirmedEvents = events.size();
       persistAll(
           events,
-          event -> { // Pekko calls this once for each event, after all of them are written.
+          // Pekko calls this handler once for each event, after all events have been written.
+          event -> {
             retained.apply(lastSequenceNr(), event);
             if (--unconfirmedEvents == 0) {
               onStored(write);
@@ -261,7 +283,12 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
           });
     }
 
-    /** Adds the peer's completeness to a write with which a later replay may begin. */
+    /**
+     * Appends the peer's current {@code Completeness} event to a write that contains {@code
+     * PeerCreated} or {@code Compacted}. A later replay may begin with such a write, and would
+     * otherwise not find the value. The initial value is not written, because a replay assumes it
+     * by default.
+     */
     private List<PeerEvent> withCompleteness(List<PeerEvent> events) {
       var completeness = state.completeness();
       if (completeness.equals(PeerEvent.Completeness.INITIAL)

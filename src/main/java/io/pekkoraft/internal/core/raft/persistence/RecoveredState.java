@@ -25,12 +25,17 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;
 
 /**
- * The persistent state of a peer, computed from the events of its journal. During the replay, this
- * object also collects the log entries, until {@link #toRecovered} hands them to the peer. After
- * that, this object only validates new events and tells which old ones can be deleted.
+ * The persistent state of a peer, computed from the {@link PeerEvent}s in its journal. The peer's
+ * persistence actor applies each event to this object, both when it replays the event and before it
+ * persists a new event.
+ *
+ * <p>During the replay, this object also collects the log entries, until {@link #toRecovered} hands
+ * them to the peer. After that, it only validates new events and determines which old events can be
+ * deleted.
  *
  * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
- * entry may then have any index. A later {@link Compacted} event tells where the log begins.
+ * entry may then have any index, and a later {@link Compacted} event specifies where the log
+ * begins.
  */
 public final class RecoveredState {
   private Optional<PeerIdentity> identity = Optional.empty();
@@ -100,8 +105,9 @@ public final class RecoveredState {
   }
 
   /**
-   * Applies a {@code GroupForced} event: replaces the configuration in the snapshot, and turns the
-   * configuration entries of the log into no-ops.
+   * Applies a {@code GroupForced} event, with which an operator has made this peer the only member
+   * of a new group. Replaces the configuration in the snapshot's metadata, and replaces the
+   * configuration entries of the log with {@code CLOCK} entries, which carry no command.
    */
   private void applyGroupForced(PeerIdentity forcedIdentity) {
     identity = Optional.of(forcedIdentity);
@@ -117,7 +123,8 @@ public final class RecoveredState {
                     meta.length(),
                     meta.checksum()));
     if (replayedEntries != null) {
-      // A no-op is not neutral here, because it would end the rules of 0.3.0 in an old log.
+      // Use CLOCK entries rather than no-ops. In a log written by release 0.3.0, a NO_OP entry
+      // would switch the commands after it from the rules of that release to the current rules.
       replayedEntries =
           replayedEntries.replace(
               LogEntry.Kind.CONFIGURATION, entry -> LogEntry.clock(entry.term()));
@@ -138,8 +145,8 @@ public final class RecoveredState {
   }
 
   /**
-   * Whether the index of the log's first entry is still unknown. True only during a replay, because
-   * the oldest events may have been deleted.
+   * Returns true if the index of the log's first entry is still unknown. This can be the case only
+   * during a replay, because the oldest events may have been deleted.
    */
   private boolean isBeginningUnknown() {
     return replayedEntries != null && snapshot.isEmpty() && replayedEntries.isEmpty();
@@ -194,7 +201,10 @@ public final class RecoveredState {
     retention.skipThrough(sequenceNr);
   }
 
-  /** How many of the newest sequence numbers are needed to recover this state. */
+  /**
+   * Returns how many of the newest events, counted in sequence numbers, are needed to recover this
+   * state.
+   */
   long neededEvents() {
     return retention.neededEvents();
   }
@@ -204,9 +214,11 @@ public final class RecoveredState {
   }
 
   /**
-   * Hands the recovered state, including the entries, to the peer. May be called only once.
+   * Returns the recovered state, including the log entries, as a message for the peer. May be
+   * called only once.
    *
-   * @param journalLoss identifies the last loss of writes that the journal has detected; 0 if none
+   * @param journalLoss identifies the last loss of writes that the journal has detected, or 0 if it
+   *     has detected no loss
    */
   public Recovered toRecovered(long journalLoss) {
     if (replayedEntries == null) {
@@ -223,7 +235,8 @@ public final class RecoveredState {
     }
     var complete = new Completeness(true, journalLoss);
     if (identity.isEmpty()) {
-      completeness = complete; // A new incarnation has promised nothing.
+      // A new peer has acknowledged nothing, so no earlier loss affects it.
+      completeness = complete;
     }
     var recovered =
         new Recovered(

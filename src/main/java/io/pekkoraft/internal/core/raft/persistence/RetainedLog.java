@@ -14,9 +14,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Finds the entries that a snapshot includes, but that the journal retains for followers, and
- * decides when they are deleted. It holds no entries, only one record for each block of events and
- * one for each term.
+ * An index of the log entries in a peer's journal, which the persistence actor uses to serve
+ * followers that are behind. After a snapshot, the peer removes the included entries from memory,
+ * but the journal <em>retains</em> them for a while, so that a follower that is missing them does
+ * not need a whole snapshot. This class finds the journal events that contain such entries, and
+ * decides when those events may be deleted.
+ *
+ * <p>The class holds no entries. It keeps one record for each term, and one for each
+ * <em>block</em>, a run of consecutive events of about 64 KiB that is read and released as a unit.
+ *
+ * <p>Three indexes divide the log. The entries after the <em>floor</em> can be read from the
+ * journal, the <em>base</em> is the last index that a compaction removed from memory, and
+ * <em>last</em> is the end of the log:
  *
  * <pre>
  *            floor                 base                 last
@@ -26,40 +35,59 @@ import java.util.TreeMap;
  */
 final class RetainedLog {
 
-  /** A block ends with the event with which it reaches this size. */
+  /**
+   * The target size of a block. The event that brings a block to this size is the block's last
+   * event.
+   */
   private static final int BLOCK_BYTES = 64 * 1024;
 
   /**
-   * An event counts as at least this size, because a journal needs disk and memory for each one.
+   * The minimum size that is counted for an event, because a journal needs disk space and memory
+   * for each event, however small it is.
    */
   static final int MIN_EVENT_BYTES = 1024;
 
   private final long keepBytes;
 
-  /** The blocks by their first index. Together they have the entries from the floor to the end. */
+  /**
+   * The blocks, keyed by the index of their first entry. Together, the blocks cover the entries
+   * from the floor to the end of the log.
+   */
   private final NavigableMap<LogIndex, Block> blocks = new TreeMap<>();
 
-  /** The term of the entries from each of these indexes on. */
+  /**
+   * The terms of the entries. Each key is the index from which the entries have the mapped term.
+   */
   private final NavigableMap<LogIndex, Term> terms =
       new TreeMap<>(Map.of(LogIndex.ZERO, Term.ZERO));
 
-  /** The entries through this index must not be read. It may be after the base. */
+  /**
+   * The index up to which entries must no longer be read from the journal. This index may be after
+   * the base.
+   */
   private LogIndex released = LogIndex.ZERO;
 
-  /** The entries through this index are not retained for any follower. */
+  /**
+   * The index up to which entries are not retained even if a follower needs them, as requested by
+   * {@code PeerPersistence.Discard}.
+   */
   private LogIndex discarded = LogIndex.ZERO;
 
   private LogIndex base = LogIndex.ZERO;
   private LogIndex last = LogIndex.ZERO;
 
-  /** The sequence number of the last {@code Compacted}, which ends a block. */
+  /**
+   * The sequence number of the last {@code Compacted} event. Entries that are appended after that
+   * event start a new block.
+   */
   private long lastCompaction;
 
   private record Block(long firstEvent, long lastEvent, LogIndex last, long bytes) {}
 
   /**
-   * The events with the sequence numbers {@code firstEvent} through {@code lastEvent} contain the
-   * entries after {@code previous} through {@code last}, and possibly others.
+   * The location of a page of log entries in the journal. The events with the sequence numbers
+   * {@code firstEvent} through {@code lastEvent} contain the entries after {@code previous} up to
+   * and including {@code last}, and possibly other entries.
    */
   record Location(long firstEvent, long lastEvent, LogPosition previous, LogIndex last) {}
 
@@ -73,7 +101,10 @@ final class RetainedLog {
         event instanceof EntriesAppended appended ? appended.entries().packed().size() : 0);
   }
 
-  /** Records the next durable event. The first one may be any event of the journal. */
+  /**
+   * Records the next durable event. The first event passed to this method may be any event of the
+   * journal, because older events may have been deleted.
+   */
   void apply(long sequenceNr, PeerEvent event) {
     if (event instanceof EntriesAppended appended) {
       append(sequenceNr, appended);
@@ -83,7 +114,9 @@ final class RetainedLog {
       lastCompaction = sequenceNr;
       compact(compacted.base());
     } else if (event instanceof GroupForced) {
-      released = released.max(last); // The stored entries have configurations of the former group.
+      // Do not send the stored entries to followers, because they contain the configurations of the
+      // former group.
+      released = released.max(last);
     }
   }
 
@@ -91,7 +124,8 @@ final class RetainedLog {
     var first = appended.first();
     var entries = appended.entries();
     if (terms.isEmpty() || !first.equals(last.next())) {
-      // The term of the entry before is not known.
+      // Restart the index at the first new entry, because the term of the preceding entry is
+      // unknown.
       restartAt(new LogPosition(entries.term(0), first));
     }
     var newestTerm = entries.term(entries.size() - 1);
@@ -100,7 +134,8 @@ final class RetainedLog {
         terms.put(first.plus(slot), entries.term(slot));
       }
     }
-    // A follower could apply a skipped command long before it receives the entry that skips it.
+    // Do not serve the entries up to a SKIP entry, with which an operator skips an earlier command.
+    // A follower could otherwise apply the skipped command long before it receives the SKIP entry.
     entries.forEach(LogEntry.Kind.SKIP, (skip, slot) -> released = released.max(first.plus(slot)));
     last = appended.last();
     var newest = blocks.lastEntry();
@@ -136,7 +171,8 @@ final class RetainedLog {
     if (base.isAfter(last)
         || terms.isEmpty()
         || term != null && !term.getValue().equals(newBase.term())) {
-      // A leader's snapshot has replaced the log, whose entries may never have been committed.
+      // A leader's snapshot has replaced the log. Forget the old entries, because they may never
+      // have been committed.
       restartAt(newBase);
     } else if (term == null && terms.firstKey().equals(base.next())) {
       terms.put(base, newBase.term());
@@ -155,7 +191,10 @@ final class RetainedLog {
     discarded = index;
   }
 
-  /** Gives up the oldest blocks while they are not needed, or exceed their limit. */
+  /**
+   * Releases the oldest blocks, up to the base, for as long as no follower needs them or the
+   * retained entries exceed their size limit.
+   */
   void trim(PeerPersistence.Retain needed) {
     var bytes = blocks.headMap(base, true).values().stream().mapToLong(Block::bytes).sum();
     while (!blocks.isEmpty() && base.isAtLeast(blocks.firstKey())) {
@@ -181,12 +220,18 @@ final class RetainedLog {
         : index.isAfter(needed.after()) && bytes <= keepBytes;
   }
 
-  /** The index after which entries can be read. A follower also needs the term at this index. */
+  /**
+   * Returns the index after which entries can be read. The term at this index must be known too,
+   * because a follower needs it to check that its log matches.
+   */
   private LogIndex floor() {
     return terms.isEmpty() ? last : released.max(terms.firstKey());
   }
 
-  /** The sequence number of the first retained event; {@code Long.MAX_VALUE} if there is none. */
+  /**
+   * Returns the sequence number of the first event that is retained for followers, or {@code
+   * Long.MAX_VALUE} if no event is retained.
+   */
   long firstEvent() {
     return base.isAfter(floor()) && !blocks.isEmpty()
         ? blocks.firstEntry().getValue().firstEvent()
@@ -194,8 +239,8 @@ final class RetainedLog {
   }
 
   /**
-   * Finds a page: the block with the entry at {@code index}, and as many further blocks as fit in
-   * {@code maxBytes}. Empty if that entry can't be read.
+   * Locates a page of entries: the block that contains the entry at {@code index}, and as many
+   * following blocks as fit in {@code maxBytes}. Returns empty if that entry cannot be read.
    */
   Optional<Location> locate(LogIndex index, long maxBytes) {
     if (!index.isAfter(floor()) || index.isAfter(last)) {

@@ -11,8 +11,12 @@ import java.io.IOException;
 import java.util.function.BiFunction;
 
 /**
- * The format of a {@link RuntimeState} in a snapshot. The number after a field's name is its size
- * in bytes. Times are in milliseconds.
+ * Writes and reads the {@link RuntimeState} in a snapshot. The runtime state is the data that a
+ * group keeps on behalf of its state machine, such as the time, the timers and the version of the
+ * state machine. {@link SnapshotContent} embeds it in the header of each snapshot.
+ *
+ * <p>In the layout below, the number after a field's name is its size in bytes. Times are in
+ * milliseconds.
  *
  * <pre>
  *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
@@ -20,10 +24,12 @@ import java.util.function.BiFunction;
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
  *
- * <p>The snapshots of release 0.3.0 lack the first field. The log after them has its rules.
+ * <p>The field {@code legacy-rules} is true if the next commands in the log were accepted by a
+ * leader of release 0.3.0, and must therefore be applied by the rules of that release. Snapshots
+ * written by release 0.3.0 do not contain this field, and are read as if it were true.
  *
- * <p>The highest bit of {@code started-at} is set if the deadline is an instant on the wall clock.
- * Release 0.3.0 had no such timers, and never set that bit.
+ * <p>The highest bit of {@code started-at} is set if the timer's deadline is an instant on the wall
+ * clock. Release 0.3.0 had no such timers, and never set that bit.
  */
 final class RuntimeStateFormat {
   private static final long WALL_CLOCK_BIT = 1L << 63;
@@ -52,7 +58,7 @@ final class RuntimeStateFormat {
     return read(in, isOf030, TimerTable::with);
   }
 
-  /** Reads past the state without building the table of its timers. */
+  /** Reads past the runtime state without building its timer table. */
   static void skip(DataInputStream in, boolean isOf030) throws IOException {
     read(in, isOf030, (timers, timer) -> timers);
   }

@@ -18,8 +18,9 @@ import java.io.OutputStream;
 import java.util.Optional;
 
 /**
- * Writes and reads the content of a snapshot: a header with what the group keeps for the state
- * machine, followed by the state machine's own state.
+ * Writes and reads the content of a snapshot. The content begins with a header that holds the data
+ * that the group keeps on behalf of the state machine, such as client sessions and timers. The
+ * state machine's own state follows the header.
  *
  * <pre>
  *   version   1 byte
@@ -32,7 +33,7 @@ import java.util.Optional;
 public final class SnapshotContent {
   private static final byte VERSION = 3;
 
-  /** The version that release 0.3.0 wrote. */
+  /** The format version that release 0.3.0 wrote. */
   private static final byte VERSION_OF_0_3_0 = 2;
 
   private SnapshotContent() {}
@@ -45,11 +46,13 @@ public final class SnapshotContent {
   }
 
   /**
-   * Copies a content for the first snapshot of a restored group. The copy has the same state,
-   * timers and version, but no sessions. It needs no class of the application.
+   * Copies the content of a snapshot to create the first snapshot of a group that is restored from
+   * a backup. The copy has the same state, timers and state machine version, but no client
+   * sessions. The state is copied as bytes, so the application's classes are not needed.
    *
-   * @param restoredAt the index at which the new group begins. If empty, the content has every
-   *     command of the former group, and the copy keeps that group's {@code restoredAt}
+   * @param restoredAt the index at which the restored group begins. Empty if the content includes
+   *     every command of the former group, in which case the copy keeps that group's {@code
+   *     restoredAt}
    */
   public static void copyAsRestored(InputStream in, Optional<LogIndex> restoredAt, OutputStream out)
       throws IOException {
@@ -73,8 +76,11 @@ public final class SnapshotContent {
   }
 
   /**
-   * @param supportedVersion the version of the reader's state machine. An older machine might drop
-   *     parts of a newer state, so such a state is not read
+   * Reads and decodes the whole content of a snapshot.
+   *
+   * @param supportedVersion the version of the reading peer's state machine. A snapshot of a newer
+   *     version is rejected with an {@code IOException}, because an older state machine might drop
+   *     parts of a newer state
    */
   public static State read(SnapshotFormat<Object> format, int supportedVersion, InputStream in)
       throws IOException {
@@ -128,7 +134,9 @@ public final class SnapshotContent {
   }
 
   /**
-   * @param part names the bytes in an error
+   * Reads a 4-byte size followed by that number of bytes.
+   *
+   * @param part the name of the data that is being read, for use in error messages
    */
   static Bytes readSized(DataInputStream in, String part) throws IOException {
     var size = in.readInt();

@@ -20,16 +20,16 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Reads the snapshot chunks that a leader sends to its followers (§7). This actor is separate from
- * the {@link SnapshotWriter}, so that followers do not wait while the leader writes its next
- * snapshot.
+ * The child actor of a peer that reads the snapshot chunks that the peer, as leader, sends to its
+ * followers (§7). This actor is separate from the {@link SnapshotWriter}, so that followers do not
+ * have to wait while the leader writes its next snapshot.
  */
 public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Command> {
   private final Supplier<SnapshotStorage> storage;
   private final ActorRef<SelfMessage> peer;
   private final SortedMap<SnapshotId, SnapshotStorage.OpenSnapshot> openSnapshots = new TreeMap<>();
 
-  /** The requests of the peer. */
+  /** A request from the peer to its snapshot reader. */
   public sealed interface Command {}
 
   /** Reads one chunk. The reply is {@link ChunkRead} or {@link ChunkNotRead}. */

@@ -48,9 +48,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Does the blocking work on a peer's snapshots (§7): writes the peer's own snapshots, stores those
- * from a leader, loads snapshots and deletes old ones. It also computes the digests of the state,
- * because that requires serializing the state as well.
+ * The child actor of a peer that performs the blocking work on snapshots (§7). It writes the peer's
+ * own snapshots, stores the snapshots received from a leader, loads snapshots and deletes old
+ * snapshots. Results are sent to the peer as {@code SnapshotProgress} messages.
+ *
+ * <p>The actor also performs two other tasks that require serializing the state: it computes the
+ * digests with which a leader detects that the states of the peers have diverged, and it checks in
+ * memory whether a snapshot of the state would succeed.
  */
 public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Command> {
   private final String peerName;
@@ -67,19 +71,20 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private Collection<SnapshotId> retained = List.of();
 
   /**
-   * Snapshots that were taken or received so recently that the last {@link Retain} may not list
-   * them.
+   * The snapshots that were taken or received so recently that the last {@link Retain} request may
+   * not list them. These snapshots are not deleted.
    */
   private final SortedSet<SnapshotId> newSnapshots = new TreeSet<>();
 
-  /** The requests of the peer. */
+  /** A request from the peer to its snapshot writer. */
   public sealed interface Command {}
 
   /**
-   * Reads the snapshot to which the journal refers.
+   * Loads the snapshot to which the peer's journal refers, during recovery.
    *
-   * @param deletesOthers false if the journal has lost its end, which may have named a newer
-   *     snapshot. {@code recover --new-group} can still use that
+   * @param deletesOthers whether to delete all other snapshots after a successful load. False if
+   *     the journal may have lost its most recent events, because those events may have referred to
+   *     a newer snapshot, which {@code recover --new-group} can still use
    */
   public record Load(SnapshotMeta meta, boolean deletesOthers) implements Command {}
 
@@ -118,8 +123,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   public record Finish(Attempt attempt) implements Command {}
 
   /**
-   * Deletes all snapshots except those in {@code ids} and new ones that the peer may not know of
-   * yet.
+   * Deletes all snapshots except the snapshots in {@code ids} and new snapshots that the peer may
+   * not have learned of yet.
    */
   public record Retain(Collection<SnapshotId> ids) implements Command {}
 
@@ -143,8 +148,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * @param peerName names the peer in log lines, as {@code group/peer}
-   * @param storageSupplier opens the snapshot directory; called when it is first needed
+   * Creates the behavior of the actor.
+   *
+   * @param peerName the name of the peer in log lines, as {@code group/peer}
+   * @param storageSupplier opens the snapshot directory; called when the directory is first needed
    * @param supportedVersion the version of the peer's state machine
    * @param cancellationFlag aborts the reading or writing of a snapshot when the peer stops
    * @param peer receives the results
@@ -193,7 +200,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   private Behavior<Command> onLoad(Load load) {
-    storage(); // Fails the peer if the directory is unusable: no other snapshot could be received.
+    // Open the directory outside the try block, so that an unusable directory fails the peer. The
+    // peer could not receive a replacement snapshot in such a directory either.
+    storage();
     var id = load.meta().id();
     State state;
     try {
@@ -248,8 +257,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Releases the frozen state from which a snapshot or a digest was made. An exception from the
-   * application's code is only logged: it might occur on all peers, and must not stop them.
+   * Releases the frozen state (the result of {@code SnapshotFormat.freeze}) from which a snapshot
+   * or a digest was made. An exception from the application's code is only logged, because it might
+   * occur on all peers and must not stop the whole group.
    */
   private void release(Object frozenState) {
     try {
@@ -266,8 +276,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Reads a new snapshot back. This happens before the peer is notified, because the peer then
-   * discards the entries that the snapshot includes.
+   * Reads a new snapshot back to check that it is usable. The check runs before the peer is
+   * notified of the snapshot, because the peer then discards the entries that the snapshot
+   * includes.
    */
   private void verify(SnapshotId id, Object written) {
     try (var reading = storage().read(id)) {
@@ -301,14 +312,20 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     }
   }
 
-  /** Returns false if the disk or the heap has failed, so that a later attempt may succeed. */
+  /**
+   * Returns true if the state itself caused the failure. Returns false if the cause was a disk
+   * error or a lack of memory, in which case a later attempt may succeed.
+   */
   private static boolean isCausedByState(RoundTripException failure) {
     return ExceptionCauses.of(failure).stream()
         .noneMatch(
             cause -> cause instanceof SnapshotException || cause instanceof OutOfMemoryError);
   }
 
-  /** Errors are only logged, because the digest is used only to detect state divergence. */
+  /**
+   * Computes the digest of a state and sends the result to the peer. An error is only logged and
+   * results in an empty digest, because the digest is used only to detect state divergence.
+   */
   private Behavior<Command> onDigest(Digest request) {
     var digest = OptionalLong.empty();
     try {
@@ -344,7 +361,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   private Behavior<Command> onAppend(Append append) {
     if (receiving.isEmpty()) {
-      return this; // Receiving has failed before, and the peer was notified.
+      return this; // An earlier step has failed, and the peer has already been notified.
     }
     try {
 
@@ -364,10 +381,12 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     try {
       var meta = receiving.get().commit();
       closeReceiving();
-      // Throws if the snapshot cannot be read, so the peer never uses it.
+      // Read the snapshot before reporting it, so that the peer never uses an unreadable snapshot.
       var state = read(meta.id());
       if (diskState.isPresent()) {
-        diskState.get().flush(); // The snapshot promises that the copied data is durable.
+        // Flush the data that was copied from another node, because installing the snapshot
+        // guarantees that this data is durable.
+        diskState.get().flush();
       }
       peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));
     } catch (DiskState.Behind e) {
@@ -386,8 +405,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   /**
    * Deletes the snapshots that the peer no longer needs. A new snapshot is kept until the peer
-   * retains a later one: the peer may have sent this request before it learned of the new snapshot.
-   * By now, the peer's journal may refer to the new snapshot.
+   * retains a later snapshot, because the peer may have sent this request before it learned of the
+   * new snapshot, and its journal may refer to the new snapshot by now.
    */
   private Behavior<Command> onRetain(Retain retain) {
     retained = retain.ids();

@@ -12,10 +12,12 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The peer events that wait to be written to the journal. Events are numbered from 1, in the order
- * in which they are added. They are merged before they are written: consecutive {@code
- * EntriesAppended} events become one event, and a {@code VoteCast} replaces a directly preceding
- * {@code TermStarted} of the same term.
+ * The queue of peer events that are waiting to be written to the journal, used by {@link
+ * PeerEventWriter}. Events are numbered from 1, in the order in which they are added.
+ *
+ * <p>Events are merged before they are written, so that the journal stores fewer of them.
+ * Consecutive {@code EntriesAppended} events become one event, and a {@code VoteCast} replaces a
+ * directly preceding {@code TermStarted} of the same term.
  */
 final class StagedEvents {
   private final Deque<Staged> waiting = new ArrayDeque<>();
@@ -29,9 +31,9 @@ final class StagedEvents {
   }
 
   /**
-   * The content of one write.
+   * The events of one write to the journal.
    *
-   * @param lastEventNumber the number of its last event
+   * @param lastEventNumber the number of the last event in the write
    */
   record NextWrite(List<PeerEvent> events, long lastEventNumber) {}
 
@@ -70,14 +72,14 @@ final class StagedEvents {
     return lastNumber;
   }
 
-  /** The size of the waiting entries in bytes. */
+  /** Returns the size in bytes of the log entries in the waiting events. */
   long bytes() {
     return bytes;
   }
 
   /**
-   * Removes and returns the oldest events, with at most {@code maxBytes} of entries. The first
-   * event is taken even if it is larger.
+   * Removes and returns the oldest events, containing at most {@code maxBytes} of log entries in
+   * total. The first event is included even if it exceeds that limit.
    */
   NextWrite take(long maxBytes) {
     var events = new ArrayList<PeerEvent>();

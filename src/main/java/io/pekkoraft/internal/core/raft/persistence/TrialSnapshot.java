@@ -10,8 +10,9 @@ import java.io.OutputStream;
 import java.util.OptionalLong;
 
 /**
- * A snapshot that is written to memory, verified and discarded. It shows whether a real snapshot of
- * a state would succeed, which would otherwise be known only much later. See {@link RoundTrip}.
+ * Writes a snapshot of a state to memory, verifies it and discards it. The trial shows whether a
+ * real snapshot of the state would succeed. Without it, a state that cannot be serialized would be
+ * noticed only when the next snapshot is due, which may be much later. See {@link RoundTrip}.
  */
 public final class TrialSnapshot {
   private TrialSnapshot() {}
@@ -19,10 +20,12 @@ public final class TrialSnapshot {
   /**
    * Writes a state to memory, and lets the format verify what it has written.
    *
-   * @param frozen a result of {@link SnapshotFormat#freeze}, which the caller has to release
-   * @param maxBytes the largest serialized state that is verified
-   * @return the size of the serialized state in bytes; empty if it exceeds {@code maxBytes}
-   * @throws RoundTripException if the state cannot be written or read, or is read as another state
+   * @param frozen a result of {@link SnapshotFormat#freeze}, which the caller must release
+   * @param maxBytes the maximum size of a serialized state that is verified
+   * @return the size of the serialized state in bytes, or empty if the size exceeds {@code
+   *     maxBytes}
+   * @throws RoundTripException if the state cannot be written or read, or is read back as a
+   *     different state
    */
   public static <S> OptionalLong verify(SnapshotFormat<S> format, S frozen, long maxBytes)
       throws RoundTripException {
@@ -45,7 +48,10 @@ public final class TrialSnapshot {
     return OptionalLong.of(buffer.bytes.size());
   }
 
-  /** Collects bytes in memory, and aborts the writer when they exceed a limit. */
+  /**
+   * An output stream that collects bytes in memory, and throws an {@code IOException} when a write
+   * would exceed a limit.
+   */
   private static final class LimitedBuffer extends OutputStream {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private final long maxBytes;

@@ -3,15 +3,20 @@ package io.pekkoraft.internal.core.raft.protocol;
 import io.pekkoraft.PeerId;
 
 /**
- * What a peer knows of the others while a test moves the time with Pekko's {@code ManualTime}.
+ * Provides a peer with information about the other peers of its group in a test that controls time
+ * with Pekko's {@code ManualTime}.
  *
- * <p>{@code timePasses} fires all due timers without waiting for any actor. After a jump of a
- * minute, no heartbeat has been sent for a minute, so a healthy group would lose its leader. A peer
- * therefore does not count the silence of a peer that would have spoken in real time. Any other
- * silence, such as that of a probe or of a stopped peer, counts in full.
+ * <p>{@code ManualTime.timePasses} fires all due timers without waiting for any actor. After a jump
+ * of one minute, no heartbeat has been sent for a minute, so a healthy group would lose its leader.
+ * A peer therefore ignores the missing messages of another peer if that peer would have sent them
+ * in real time. Any other missing messages, such as those of a {@code TestProbe} or of a stopped
+ * peer, lead to timeouts as usual.
  */
 public interface ManualTimePeers {
-  /** For a peer that is the only real one of its group, and whose disk the test controls. */
+  /**
+   * The instance for a test in which the peer is the only real peer of its group, and in which the
+   * test controls the peer's disk.
+   */
   ManualTimePeers NONE_RUNNING =
       new ManualTimePeers() {
         @Override
@@ -30,12 +35,21 @@ public interface ManualTimePeers {
         }
       };
 
-  /** Whether the other peer runs in this actor system, and so would have answered heartbeats. */
+  /**
+   * Returns true if the other peer is running in this actor system, and so would have answered
+   * heartbeats in real time.
+   */
   boolean isRunning(PeerId other);
 
-  /** Whether the other peer also leads, and so would have sent heartbeats. */
+  /**
+   * Returns true if the other peer is running and is the leader, and so would have sent heartbeats
+   * in real time.
+   */
   boolean isLeading(PeerId other);
 
-  /** Whether this peer's journal works in real time, so that a jump says nothing of its speed. */
+  /**
+   * Returns true if this peer's journal works in real time. In that case, a jump in the manual time
+   * during a write does not indicate a slow disk.
+   */
   boolean hasRealTimeJournal();
 }

@@ -6,11 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A peer's reply to a subscriber's poll.
+ * A peer's reply to a subscriber that polls for notifications. A notification contains the values
+ * that one command of the state machine has published.
  *
- * @param notifications the next ones after the subscriber's index, without a gap; empty if the peer
- *     has none yet
- * @param leader the leader that the peer knows, which is the first to apply a command
+ * @param notifications the notifications that follow the subscriber's last index, with none left
+ *     out; empty if the peer has no newer notifications yet
+ * @param leader the current leader, if the peer knows it. The leader is the first peer to apply
+ *     each command
  */
 public record NotificationPage(
     List<SerializedNotification> notifications, Optional<PeerId> leader) {}

@@ -11,11 +11,12 @@ import java.util.Optional;
 /**
  * The status of one peer together with its last log entries, for monitoring.
  *
- * @param electionTimeout the countdown of the election timer; empty if the timer is not running
- * @param snapshot the last entry that the current snapshot includes; empty without a snapshot
+ * @param electionTimeout the countdown of the election timer, or empty if the timer is not running
+ * @param snapshot the position of the last entry that the current snapshot includes, or empty if
+ *     the peer has no snapshot
  * @param first the index of the first entry of {@code tail}
  * @param tail the last entries of the log, at most as many as requested
- * @param durableIndex the last entry that is on the peer's disk
+ * @param durableIndex the index of the last entry that is on the peer's disk
  */
 public record PeerDetails(
     RaftStatus status,

@@ -6,15 +6,18 @@ import java.util.OptionalLong;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Tells a peer whether the other peers of its group are running, so that followers can start an
- * election as soon as their leader's process stops, without waiting for an election timeout. Its
- * information may be late or wrong; no safety guarantee of Raft depends on it.
+ * Reports to a peer whether the other peers of its group are running, so that followers can start
+ * an election as soon as their leader's process stops, without waiting for an election timeout. The
+ * information may be late or wrong, and no safety guarantee of Raft depends on it.
  *
  * <p>Each peer has its own instance, which only that peer calls. The methods never block and never
  * throw.
  */
 public interface PeerFailureDetector {
-  /** A detector that never knows a peer to be running, so only timeouts start elections. */
+  /**
+   * A detector that never reports a peer as running or as stopped, so that a failed leader is
+   * detected only by the election timeout.
+   */
   PeerFailureDetector UNKNOWN =
       new PeerFailureDetector() {
         @Override
@@ -30,8 +33,8 @@ public interface PeerFailureDetector {
       };
 
   /**
-   * The uid of a peer or its node: a number that changes with each restart. Empty if the peer is
-   * not running, or its node has not answered recently.
+   * Returns the uid of a peer or of its node, which is a number that changes with each restart.
+   * Returns empty if the peer is not running, or if its node has not answered recently.
    */
   OptionalLong uid(PeerId peer);
 

@@ -15,19 +15,25 @@ import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 
 /**
- * A message from one peer to another (Figure 2). Messages may be lost, delayed, duplicated or
- * reordered.
+ * A message from one peer (a member of a Raft group) to another. Messages may be lost, delayed,
+ * duplicated or reordered. The RPCs of Figure 2 and their replies are separate one-way messages,
+ * and further messages support extensions such as group formation and the repair of lost data.
+ *
+ * <p>Many messages carry an <em>incarnation</em>, which identifies one life of a peer on one disk.
+ * A peer that returns with an empty disk has a new incarnation, so the other peers can detect that
+ * it has forgotten its votes and entries.
  */
 public sealed interface PeerMessage extends RaftMessage {
   PeerId from();
 
-  /** The sender's current term (§5.1). */
+  /** Returns the sender's current term (§5.1). */
   Term term();
 
   /**
-   * A message that is ignored unless the receiver knows the sender as a peer of its group. Other
-   * messages are accepted from any sender (§6): the sender may know a newer configuration, and the
-   * receiver still has to vote for it or follow it.
+   * A message that is ignored unless the receiver knows the sender as a member of its group. Other
+   * messages are accepted even from a sender that is not in the receiver's configuration (§6),
+   * because the sender may have a newer configuration, and the receiver must still be able to vote
+   * for that sender or follow it.
    */
   sealed interface FromMember extends PeerMessage {}
 
@@ -37,17 +43,17 @@ public sealed interface PeerMessage extends RaftMessage {
   sealed interface FromLeader extends PeerMessage {}
 
   /**
-   * A reply that may count towards a quorum. It counts only if {@code incarnation} is the one under
-   * which the group knows the sender: a peer that has lost its disk has also lost its votes and
-   * acknowledgements.
+   * A reply that may count toward a quorum. The reply counts only if {@code incarnation} is the
+   * incarnation under which the group knows the sender, because a peer that has lost its disk has
+   * also lost its votes and acknowledgements.
    */
   sealed interface Reply extends FromMember {
     Incarnation incarnation();
   }
 
   /**
-   * A message of group formation, sent while sender and receiver do not belong to the same group.
-   * Its term is always {@link Term#ZERO}.
+   * A message with which peers bootstrap or join a group. It is sent while the sender and the
+   * receiver do not belong to the same group. Its term is always {@link Term#ZERO}.
    */
   sealed interface Formation extends PeerMessage {
     @Override
@@ -57,16 +63,17 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * Asks whether the group that the sender is configured for already exists. The sender belongs to
-   * no group yet, and its log is empty.
+   * Asks whether the group that the sender is configured for already exists. The sender does not
+   * belong to a group yet, and its log is empty.
    *
-   * @param founders the initial configuration of the group that the sender would found, with the
-   *     incarnations of the founders that have reported an empty disk; {@link Configuration#NONE}
-   *     if the sender waits to be added to a group
+   * @param founders the initial configuration of the group that the sender would bootstrap, with
+   *     the incarnations of the founding members that have reported an empty disk; {@link
+   *     Configuration#NONE} if the sender is waiting to be added to an existing group
    * @param receiverIncarnation the receiver's incarnation, if the sender has received a {@code
-   *     DiscoverGroup} from it
-   * @param highestNumberOfDeletedGroup the highest term or index that the sender's node had of a
-   *     deleted group of this name; empty if no such group was deleted there
+   *     DiscoverGroup} from the receiver
+   * @param highestNumberOfDeletedGroup if a group with the same name was deleted on the sender's
+   *     node, the highest term or index that the node had stored for that group; otherwise empty.
+   *     The new group must start above this number
    */
   record DiscoverGroup(
       PeerId from,
@@ -80,22 +87,26 @@ public sealed interface PeerMessage extends RaftMessage {
    * Makes the receiver a peer of the sender's group, unless the receiver already belongs to a
    * group.
    *
-   * @param incarnation the incarnation of the receiver; other incarnations ignore the message
+   * @param incarnation the incarnation of the intended receiver. A peer with a different
+   *     incarnation ignores the message
    * @param initialConfiguration the initial configuration of the group if the receiver is one of
-   *     its founders; {@link Configuration#NONE} if a leader adds it
+   *     its founding members; {@link Configuration#NONE} if a leader is adding the receiver
    */
   record GroupDiscovered(PeerId from, Incarnation incarnation, Configuration initialConfiguration)
       implements Formation {}
 
-  /** Tells the receiver that the sender belongs to a different group and ignores its messages. */
+  /**
+   * Informs the receiver that the sender belongs to a different group and ignores the receiver's
+   * messages.
+   */
   record OtherGroup(PeerId from) implements Formation {}
 
   /**
-   * Tells the receiver that the group knows it under another incarnation than the one it has now.
-   * The receiver's replies therefore do not count.
+   * Informs the receiver that the group knows it under an incarnation other than its current
+   * incarnation. The receiver's replies therefore do not count toward a quorum.
    *
    * @param version the version of the sender's configuration. A receiver with the same or a newer
-   *     version ignores the message. There is one exception: if the receiver's configuration is not
+   *     version ignores the message, with one exception: if the receiver's configuration is not
    *     committed and comes from a deposed leader, the receiver accepts the message from the
    *     current leader
    * @param receiverIncarnation the incarnation that the receiver reported in its message to the
@@ -126,15 +137,18 @@ public sealed interface PeerMessage extends RaftMessage {
   /**
    * Asks for a vote in {@code term} (§5.2).
    *
-   * @param last the last position in the candidate's log; a voter with a more up-to-date log
-   *     refuses (§5.4.1)
-   * @param transfer whether the leader has requested this election. The voter may then grant its
-   *     vote even if it has recently heard from a leader (thesis §3.10, §4.2.3)
+   * @param last the last position in the candidate's log. A voter with a more up-to-date log
+   *     rejects the request (§5.4.1)
+   * @param transfer true if the leader has requested this election in order to transfer its
+   *     leadership. The voter may then grant its vote even if it has recently heard from a leader
+   *     (thesis §3.10, §4.2.3)
    */
   record RequestVote(PeerId from, Term term, LogPosition last, boolean transfer)
       implements PeerMessage {}
 
-  /** Grants the vote of {@code term} to the receiver, or refuses it. */
+  /**
+   * The reply to a {@link RequestVote}, which grants or denies the sender's vote in {@code term}.
+   */
   record VoteReply(PeerId from, Term term, boolean granted, Incarnation incarnation)
       implements Reply {}
 
@@ -142,9 +156,10 @@ public sealed interface PeerMessage extends RaftMessage {
   record TimeoutNow(PeerId from, Term term) implements PeerMessage {}
 
   /**
-   * A follower that has to answer reads asks its leader for the read index (thesis §6.4).
+   * A follower's request to its leader for the read index, which the follower needs in order to
+   * answer reads (thesis §6.4).
    *
-   * @param number identifies the request; the reply repeats it
+   * @param number identifies the request; the reply repeats this number
    */
   record ReadIndexRequest(PeerId from, Term term, long number) implements FromMember {}
 
@@ -156,13 +171,14 @@ public sealed interface PeerMessage extends RaftMessage {
       implements PeerMessage {}
 
   /**
-   * Replicates entries to a follower. Without entries it is a heartbeat (§5.3).
+   * Replicates entries to a follower. A message without entries is a heartbeat (§5.3).
    *
    * @param previous the position before {@code entries}, which the follower's log must contain
    * @param commitIndex the leader's commit index
-   * @param round the leader's heartbeat round; the reply contains it
-   * @param leaseNanos the duration of the leader's lease in nanoseconds (thesis §6.4.1); 0 if
-   *     leases are off
+   * @param round the number of the leader's current heartbeat round, which the reply repeats.
+   *     Replies from a quorum prove that the sender was still the leader when that round began
+   * @param leaseNanos the duration of the leader's lease in nanoseconds (thesis §6.4.1), or 0 if
+   *     leases are disabled
    */
   record AppendEntries(
       PeerId from,
@@ -192,22 +208,25 @@ public sealed interface PeerMessage extends RaftMessage {
                   + ". The terms of entries must not decrease or exceed the leader's term.");
         }
       }
-      // Throws if a configuration is malformed, before anything is changed.
+      // Decode the configuration entries now, so that a malformed configuration throws before the
+      // receiver has changed anything.
       entries.forEach(
           LogEntry.Kind.CONFIGURATION, (entry, i) -> ConfigurationFormat.decode(entry.payload()));
     }
 
     /**
-     * The index up to which the receiver's log is identical to the leader's after it has appended
-     * the entries.
+     * Returns the index up to which the receiver's log is identical to the leader's log after the
+     * receiver has appended the entries.
      */
     public LogIndex lastIndex() {
       return previous.index().plus(entries.size());
     }
 
     /**
-     * Whether this is an out-of-band heartbeat. It names index 0, which every log contains, so the
-     * follower accepts it even if it arrives before entries that were sent earlier.
+     * Returns true if this message is an out-of-band heartbeat, which the network may deliver ahead
+     * of earlier messages. Such a heartbeat has index 0 as its previous position, which every log
+     * contains, so the follower accepts it even if it arrives before entries that were sent
+     * earlier.
      */
     public boolean mayOvertake() {
       return entries.isEmpty() && previous.equals(LogPosition.ORIGIN);
@@ -215,8 +234,8 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * The leader reports that all peers have the log through this index, so that the receiver need
-   * not retain these entries for them after a snapshot.
+   * The leader's report that all peers have stored the log up to and including {@code through}.
+   * After a snapshot, the receiver no longer needs to retain these entries for other peers.
    */
   record ReleaseLog(PeerId from, Term term, LogIndex through) implements FromMember {}
 
@@ -228,16 +247,18 @@ public sealed interface PeerMessage extends RaftMessage {
       implements FromMember {}
 
   /**
-   * Tells the leader that the disk of a follower's event store is nearly full. The follower repeats
-   * the message while that is so.
+   * Informs the leader that the disk that holds a follower's event store data is nearly full. The
+   * follower repeats the message for as long as the disk is nearly full.
    */
   record DiskNearlyFull(PeerId from, Term term) implements FromMember {}
 
   /**
-   * Asks the leader to prefer other successors, because a leader's actor has kept failing on the
-   * sender's node. The follower repeats the message while that is so.
+   * Asks the leader to prefer other peers as targets of a leadership transfer, because a leader's
+   * actor keeps failing on the sender's node. A leader's actor is an actor of the application that
+   * runs on a node while that node's peer is the leader. The follower repeats the message for as
+   * long as the problem persists.
    *
-   * @param lastFailure the latest term in which such an actor has failed there
+   * @param lastFailure the latest term in which such an actor has failed on the sender's node
    */
   record AvoidAsLeader(PeerId from, Term term, Term lastFailure) implements FromMember {}
 
@@ -252,12 +273,12 @@ public sealed interface PeerMessage extends RaftMessage {
       implements Reply {}
 
   /**
-   * Acknowledges entries: the sender's log is identical to the leader's up to {@code matchIndex},
-   * and this part is on disk.
+   * Acknowledges entries: the sender's log is identical to the leader's log up to {@code
+   * matchIndex}, and this part of the log is on disk.
    *
-   * @param matchIndex at most the index of the last entry that the {@link AppendEntries} covers;
-   *     the sender's log may be longer
-   * @param round the round of the message that is answered
+   * @param matchIndex the last acknowledged index. It is at most the index of the last entry that
+   *     the {@link AppendEntries} request covers, even if the sender's log is longer
+   * @param round the heartbeat round of the request that is being answered
    * @param machineVersion the version of the sender's state machine
    */
   record AppendAccepted(
@@ -270,12 +291,14 @@ public sealed interface PeerMessage extends RaftMessage {
       implements Reply {}
 
   /**
-   * Rejects entries, because the sender's log does not contain {@code previous}, or because the
-   * sender knows a newer term.
+   * Rejects entries, because the sender's log does not contain {@code previous}, because the sender
+   * has a newer term, or because the sender has no memory for the entries.
    *
-   * @param previous the index before the rejected entries
-   * @param hint the last position in the sender's log that may match the leader's
-   * @param round the round of the message that is answered
+   * @param previous the index before the rejected entries, or 0 if the entries were rejected for
+   *     lack of memory
+   * @param hint the last position in the sender's log that may match the leader's log
+   * @param round the heartbeat round of the request that is being answered, or 0 if that request
+   *     had an outdated term
    */
   record AppendRejected(
       PeerId from,
@@ -289,32 +312,39 @@ public sealed interface PeerMessage extends RaftMessage {
   // Repair of a peer that has lost data.
 
   /**
-   * Tells a follower that it seems to lack an entry that it has acknowledged in this term.
+   * The leader's notice to a follower that the follower appears to be missing an entry that it
+   * acknowledged earlier in this term, and so may have lost data.
    *
-   * @param receiverIncarnation the incarnation that has acknowledged the entry
+   * @param receiverIncarnation the incarnation of the follower that acknowledged the entry
    */
   record EntryMissing(
       PeerId from, Term term, LogIndex acknowledged, Incarnation receiverIncarnation)
       implements FromLeader {}
 
   /**
-   * An incomplete follower asks its leader for a repair barrier, and acknowledges nothing until it
-   * has one.
+   * A request for a repair barrier from an incomplete follower, which is a follower whose journal
+   * may have lost acknowledged writes. The barrier is a new log entry that the leader appends and
+   * commits in response; see {@link RepairReply}. The follower acknowledges nothing until it has
+   * received the barrier's index.
    *
-   * @param number identifies the request, also among those of earlier starts of the sender
+   * @param number identifies the request, and also distinguishes it from requests that the sender
+   *     made before a restart
    */
   record RepairRequest(PeerId from, Term term, long number, Incarnation incarnation)
       implements Reply {}
 
   /**
-   * The reply to the {@link RepairRequest} {@code number}.
+   * The leader's reply to the {@link RepairRequest} with the same {@code number}.
    *
-   * @param barrier a committed entry that the leader has appended after it received the request
+   * @param barrier the index of a committed entry that the leader appended after it received the
+   *     request. The follower's log is complete again once it contains that entry
    */
   record RepairReply(PeerId from, Term term, long number, LogIndex barrier) implements FromLeader {}
 
   /**
-   * A follower that has lost its snapshot asks for one that includes the entry at {@code index}.
+   * A follower's request for a snapshot that includes the entry at {@code index}. A follower sends
+   * this request if it has lost its own snapshot, or if its state machine no longer implements the
+   * version that its log needs.
    */
   record SnapshotRequest(PeerId from, Term term, LogIndex index, Incarnation incarnation)
       implements Reply {}

@@ -8,9 +8,10 @@ import java.util.function.BiPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Sends messages from one peer to the others of its group. Messages may be lost, delayed,
- * duplicated or reordered. Peers are addressed by id instead of {@code ActorRef}, so that a
- * restarted peer can be reached and a simulated network can replace this one.
+ * Sends messages from one peer to the other peers of its group. Messages may be lost, delayed,
+ * duplicated or reordered. Peers are addressed by id instead of by {@code ActorRef}, so that a
+ * restarted peer can still be reached, and so that a simulated network can replace the real
+ * network.
  */
 public interface PeerNetwork {
   /**
@@ -24,16 +25,18 @@ public interface PeerNetwork {
   default void setGroupId(GroupId groupId) {}
 
   /**
-   * The former group of this name that was deleted on this founder's node, and that other nodes may
-   * still run; {@link GroupId#NONE} if there is none.
+   * Returns the id of a former group with the same name that was deleted on this founding member's
+   * node, but that other nodes may still be running. Returns {@link GroupId#NONE} if there is no
+   * such group.
    */
   default GroupId deletedGroup() {
     return GroupId.NONE;
   }
 
   /**
-   * The highest term or index that this founder's node had of a deleted group of this name; empty
-   * if no such group was deleted here.
+   * Returns the highest term or index that this founding member's node had stored for a deleted
+   * group with the same name, or empty if no such group was deleted on this node. The new group
+   * must start above this number, because terms and indexes serve as fencing tokens.
    */
   default Optional<Long> highestNumberOfDeletedGroup() {
     return Optional.empty();
@@ -54,8 +57,9 @@ public interface PeerNetwork {
   }
 
   /**
-   * Whether the placement driver is adding {@code peer} to the group, is removing it, or has
-   * removed it. Always false in a group that is not in the placement table.
+   * Returns true if the placement driver, which decides which nodes host each group, is adding
+   * {@code peer} to the group, is removing it, or has removed it. Always false for a group that the
+   * placement driver does not manage.
    */
   default boolean isMoving(PeerId peer) {
     return false;

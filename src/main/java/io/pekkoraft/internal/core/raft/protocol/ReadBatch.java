@@ -5,7 +5,8 @@ import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import io.pekkoraft.protocol.RaftMessage;
 
 /**
- * Reads of clients in the peer's actor system. A read costs the peer less than a pass through its
- * mailbox, so reads that arrive together share one message.
+ * A batch of read requests from clients in the peer's own actor system. Answering a read costs the
+ * peer less than passing a message through its mailbox, so reads that arrive together share one
+ * message.
  */
 public record ReadBatch(Batch<ReadRequest<?>> reads) implements RaftMessage {}

@@ -11,7 +11,10 @@ import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** A message that a peer receives from itself or from another actor of its node. */
+/**
+ * A message that a peer receives from itself or from another actor on its node, such as a timer
+ * tick or the result of a disk operation. These messages are not sent over the network.
+ */
 public sealed interface SelfMessage extends RaftMessage
     permits SelfMessage.CheckElectionTimer,
         SelfMessage.HeartbeatTick,
@@ -44,28 +47,37 @@ public sealed interface SelfMessage extends RaftMessage
    */
   record Inspect(int entries, ActorRef<PeerDetails> replyTo) implements SelfMessage {}
 
-  /** Asks for the peer's leadership. Only a leader that is ready replies. */
+  /**
+   * Asks the peer for its current {@link LeadershipPeriod}. The peer replies only if it is the
+   * leader and has applied all entries that earlier leaders committed.
+   */
   record GetLeadership(ActorRef<LeadershipPeriod> replyTo) implements SelfMessage {}
 
   /**
-   * The leader's actor with this name has failed while it ran for the peer in this term.
+   * Reports that the leader's actor called {@code name} has failed while it was running for the
+   * peer in {@code term}. A leader's actor is an actor of the application that runs on a node while
+   * that node's peer is the leader.
    *
-   * @param lastSuccess the latest term in which the actor has run on this node for long enough, or
-   *     has completed its work; {@link Term#ZERO} if it never has
+   * @param lastSuccess the latest term in which the actor ran on this node for long enough to count
+   *     as healthy, or completed its work; {@link Term#ZERO} if that has never happened
    */
   record LeaderActorFailed(String name, Term term, String reason, Term lastSuccess)
       implements SelfMessage {}
 
   /**
-   * The earlier failures of the leader's actor with this name no longer count: the actor has run
-   * for long enough, has completed its work, or is no longer registered.
+   * Reports that the failures previously reported with {@link LeaderActorFailed} for the actor
+   * called {@code name} no longer count. The actor has run for long enough, has completed its work,
+   * or is no longer registered.
    */
   record LeaderActorRecovered(String name) implements SelfMessage {}
 
-  /** Tells the peer to answer the subscribers that have waited for values in vain. */
+  /**
+   * Tells the peer to reply to the subscribers whose polls have expired without any new values
+   * being published.
+   */
   record ExpirePolls() implements SelfMessage {}
 
-  /** The next heartbeat of a leader is due (§5.2). */
+  /** Tells a leader that its next heartbeat is due (§5.2). */
   record HeartbeatTick() implements SelfMessage {}
 
   /** Tells a leader to check whether a timer of the state machine is due. */
@@ -88,7 +100,10 @@ public sealed interface SelfMessage extends RaftMessage
    */
   record PeerDown(PeerId peer, long uid) implements SelfMessage {}
 
-  /** Tells a peer that belongs to no group to send {@code DiscoverGroup} to the founders again. */
+  /**
+   * Tells a peer that does not belong to a group yet to resend {@code DiscoverGroup} to the group's
+   * founding members.
+   */
   record RetryDiscovery() implements SelfMessage {}
 
   /**
@@ -101,28 +116,33 @@ public sealed interface SelfMessage extends RaftMessage
   record RetryApply() implements SelfMessage {}
 
   /**
-   * Tells the peer to take a new snapshot, so that it needs neither its present one nor older
-   * records of the WAL. The scrub sends it when it can't read one of these files.
+   * Tells the peer to take a new snapshot, so that it no longer needs its current snapshot or older
+   * records in the write-ahead log. The scrub (the background check of stored data) sends this
+   * message when it cannot read one of these files.
    */
   record RenewSnapshot() implements SelfMessage {}
 
   /**
-   * An erasure needs a new snapshot, and the applied entries through this index deleted, even if a
-   * follower lacks them.
+   * Tells the peer to take a new snapshot, and to delete the applied log entries up to and
+   * including {@code through} even if a follower is still missing them. The message is sent during
+   * an erasure, which removes the bytes of deleted data from a node's files.
    */
   record DiscardLog(LogIndex through) implements SelfMessage {}
 
   /**
-   * The state that the peer has recovered from its journal. The peer's persistence actor sends it
-   * once, before any {@link Stored}.
+   * The state that the peer has recovered from its journal. The peer's persistence actor sends this
+   * message once, before any {@link Stored}.
    *
-   * @param leaseNanos the duration of the longest lease that this peer has promised to a leader and
-   *     that may still be valid, in nanoseconds
+   * @param leaseNanos the duration, in nanoseconds, of the longest lease that this peer has
+   *     promised to a leader and that may still be valid
    * @param base the position before {@code entries}
-   * @param identity the identity of the peer; empty if the journal is empty
-   * @param isComplete false if the journal may lack something that the peer has acknowledged
-   * @param journalLoss identifies the last loss of writes that the journal has detected; 0 if none
-   * @param newStart the index at which the group has to begin anew before this peer serves
+   * @param identity the identity of the peer, or empty if the journal is empty
+   * @param isComplete false if the journal may be missing something that the peer has acknowledged
+   * @param journalLoss identifies the last loss of writes that the journal has detected, or 0 if it
+   *     has detected no loss
+   * @param newStart the index at which the group must continue, or empty for a normal restart. If
+   *     present, the peer replaces its whole log with a snapshot at this index before it serves
+   *     requests; see {@code PeerEvent.NewStartDue}
    */
   record Recovered(
       Term term,
@@ -136,7 +156,7 @@ public sealed interface SelfMessage extends RaftMessage
       long journalLoss,
       Optional<LogIndex> newStart)
       implements SelfMessage {
-    /** The state of a peer whose group simply continues. */
+    /** Creates the state for a normal restart, in which {@code newStart} is empty. */
     public Recovered(
         Term term,
         Optional<PeerId> votedFor,
@@ -160,13 +180,19 @@ public sealed interface SelfMessage extends RaftMessage
           Optional.empty());
     }
 
-    /** The higher one of the peer's term and its last index, or the index of a new start. */
+    /**
+     * Returns the greater of the peer's term and its last log index. If {@code newStart} is
+     * present, that index is used in place of the last log index.
+     */
     public long highestNumber() {
       var lastIndex = base.index().plus(entries.size());
       return Math.max(term.value(), newStart.orElse(lastIndex).value());
     }
 
-    /** The same state after the peer has joined a group. */
+    /**
+     * Returns a copy of this state with the identity and start index that the peer has after
+     * joining a group.
+     */
     public Recovered with(PeerIdentity joined, Optional<LogIndex> newStart) {
       return new Recovered(
           term,
@@ -190,14 +216,18 @@ public sealed interface SelfMessage extends RaftMessage
 
   /** The result of reading entries from the journal for a follower. */
   sealed interface JournalRead extends SelfMessage {
-    /** The number of the request. */
+    /** Returns the number of the read request that this result answers. */
     long number();
   }
 
-  /** The requested entry with its neighbors, which follow {@code previous}. */
+  /**
+   * The entries that were read from the journal: the requested entry and its neighbors.
+   *
+   * @param previous the position before the first of {@code entries}
+   */
   record EntriesRead(long number, LogPosition previous, EntryList entries) implements JournalRead {}
 
-  /** The requested entry is deleted, or could not be read. */
+  /** The requested entry has been deleted from the journal, or could not be read. */
   record EntriesNotRead(long number) implements JournalRead {}
 
   /** The peer's persistence actor has failed and is stopping. */

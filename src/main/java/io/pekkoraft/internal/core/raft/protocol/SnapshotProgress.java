@@ -11,16 +11,17 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotSender.ChunkRange;
 import java.util.OptionalLong;
 
 /**
- * The result of an operation on the peer's state or its snapshots (§7). Other actors execute these
- * operations, because they would block the peer.
+ * The result of an operation on the peer's state or its snapshots (§7). The peer's child actors
+ * {@code SnapshotWriter} and {@code SnapshotReader} execute these operations, because the
+ * operations would block the peer.
  */
 public sealed interface SnapshotProgress extends SelfMessage {
   /**
    * The content of a snapshot: the state of the state machine, the serialized client sessions, and
-   * the time, timers and version.
+   * the runtime state (the group's time, its timers and the version of the state machine).
    */
   record State(Object machineState, Bytes sessions, RuntimeState runtime) {
-    /** This content as the state after the entry at {@code position}. */
+    /** Returns this content as the state after the entry at {@code position}. */
     public CapturedState at(LogPosition position) {
       return new CapturedState(position, machineState, sessions, runtime);
     }
@@ -29,13 +30,13 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /** During recovery, the snapshot that the journal refers to has been loaded. */
   record Loaded(SnapshotMeta meta, State state) implements SnapshotProgress {}
 
-  /** During recovery, the snapshot that the journal refers to is missing or can't be read. */
+  /** During recovery, the snapshot that the journal refers to was missing or could not be read. */
   record NotLoaded(String reason) implements SnapshotProgress {}
 
   /** The result of taking a snapshot of the peer's own state. */
   sealed interface TakeResult extends SnapshotProgress {}
 
-  /** The snapshot is on disk. */
+  /** The peer's new snapshot is on disk and has been verified. */
   record Taken(SnapshotMeta meta) implements TakeResult {}
 
   /** The snapshot at {@code position} could not be taken, or turned out to be unusable. */
@@ -63,7 +64,11 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /** The snapshot is complete, valid and on disk, and {@code state} has been read from it. */
   record Received(Attempt attempt, SnapshotMeta meta, State state) implements ReceiveResult {}
 
-  /** The snapshot is complete, but the data on disk is older, and has to be copied first. */
+  /**
+   * The snapshot was received completely, but cannot be installed yet. The data that the state
+   * machine keeps on disk is older than the snapshot, and must first be copied from another node;
+   * see {@code DiskState}.
+   */
   record DataBehind(Attempt attempt) implements ReceiveResult {}
 
   /** The snapshot could not be received. */
@@ -76,16 +81,25 @@ public sealed interface SnapshotProgress extends SelfMessage {
    */
   record Digested(LogIndex index, OptionalLong digest) implements SnapshotProgress {}
 
-  /** The peer's state has survived a round trip in memory, in which it took {@code bytes}. */
+  /**
+   * The peer's state was serialized in memory and read back successfully, so a snapshot of it is
+   * expected to succeed.
+   *
+   * @param bytes the size of the serialized state
+   */
   record Restorable(long bytes) implements SnapshotProgress {}
 
   /**
-   * The peer's state after the entry at {@code index} does not survive serialization, as a round
-   * trip or a snapshot has shown.
+   * The peer's state after the entry at {@code index} cannot be serialized and read back correctly,
+   * as a trial in memory or a real snapshot has shown.
    */
   record NotRestorable(LogIndex index, String reason) implements SnapshotProgress {}
 
-  /** The peer's state is too large for a round trip in memory. */
+  /**
+   * The trial serialization of the peer's state gave no result, because the state is too large to
+   * check in memory, or because of a failure that the state did not cause, such as a lack of
+   * memory.
+   */
   record NotChecked() implements SnapshotProgress {}
 
   /** The result of reading a chunk of a snapshot for a follower. */
@@ -93,7 +107,7 @@ public sealed interface SnapshotProgress extends SelfMessage {
     ChunkRange range();
   }
 
-  /** The chunk was read, and {@code content} has its bytes. */
+  /** The chunk was read, and {@code content} contains its bytes. */
   record ChunkRead(ChunkRange range, Bytes content) implements ReadResult {}
 
   /** The chunk could not be read. */

@@ -15,8 +15,9 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Asks for votes in a new term, until it wins, another candidate wins, or the election timer
- * expires (§5.2). The four numbered sections follow the four rules for candidates in Figure 2.
+ * The role of a peer that requests votes in a new term. The peer remains a candidate until it wins
+ * the election, another candidate wins, or the election timer expires (§5.2). The four numbered
+ * sections of this class follow the four rules for candidates in Figure 2.
  */
 final class Candidate extends Role {
   private final boolean isTransfer;
@@ -27,7 +28,10 @@ final class Candidate extends Role {
   private long ownVoteEvent;
 
   /**
-   * @param isTransfer whether the leader has asked for this election (thesis §3.10)
+   * Creates the candidate role. The election begins when {@link #start} is called.
+   *
+   * @param isTransfer true if the leader has requested this election in order to transfer its
+   *     leadership (thesis §3.10)
    */
   Candidate(Peer peer, RoleTransitions become, boolean isTransfer) {
     super(peer, become);
@@ -69,7 +73,10 @@ final class Candidate extends Role {
     return reply.granted() ? count(reply.from()) : this;
   }
 
-  /** The candidate's own vote counts like any other vote: when it is durable. */
+  /**
+   * Counts the candidate's own vote once it is durable, which is the same condition that applies to
+   * the votes of other peers.
+   */
   @Override
   Role onDurable() {
     return peer.persistence().isDurable(ownVoteEvent) ? count(state.id()) : this;
@@ -82,7 +89,7 @@ final class Candidate extends Role {
     }
     var electionNanos = context.nanoTime() - startedAtNanos;
     context.metrics().electionWon(electionNanos);
-    // The duration of the election shows how fast the other voters answer.
+    // Record the duration of the election, because it shows how quickly the other voters respond.
     peer.leaderContact().recordDelay(electionNanos);
     return become.leader();
   }
@@ -97,7 +104,8 @@ final class Candidate extends Role {
 
   private Role onElectionTimeout() {
     if (!peer.persistence().isDurable(ownVoteEvent)) {
-      // No request has been sent yet. A new election would only add another vote to store.
+      // Keep waiting, because no vote request has been sent yet: the requests wait until this
+      // peer's own vote is durable. A new election would only add another vote to write.
       electionTimer.restart();
       return this;
     }

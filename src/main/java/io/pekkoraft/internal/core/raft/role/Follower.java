@@ -24,15 +24,23 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Accepts entries from the current leader (§5.3), and starts an election when its election timer
- * expires (§5.2). Like every role, a follower answers candidates by the rules in {@link Role}.
+ * The role of a peer that accepts entries from the current leader (§5.3), and starts an election
+ * when its election timer expires (§5.2). A follower also installs the leader's snapshots and
+ * serves reads. Like every role, it answers candidates according to the rules in {@link Role}.
+ *
+ * <p>The leader numbers its heartbeats in <em>heartbeat rounds</em>, and each reply repeats the
+ * number. Replies from a quorum prove that the sender was still the leader when the round began,
+ * which the leader relies on for reads (thesis §6.4).
  */
 final class Follower extends Role {
   private final FollowerReads reads;
   private final SnapshotInstaller installer;
   private Optional<PeerId> leader;
 
-  /** The last heartbeat round that this follower has answered without waiting for its disk. */
+  /**
+   * The number of the last heartbeat round that this follower answered without waiting for its
+   * disk.
+   */
   private long answeredRound;
 
   Follower(Peer peer, RoleTransitions become, Optional<PeerId> leader) {
@@ -52,14 +60,16 @@ final class Follower extends Role {
             .onMessage(SnapshotProgress.ReceiveResult.class, stay(this::onSnapshotReceiveResult))
             .onMessage(ReleaseLog.class, stay(this::onReleaseLog))
             .onMessage(ReadIndexReply.class, stay(reply -> reads.onReadIndexReply(reply, leader)))
-            // Start an election when the leader is silent, or asks for one.
+            // Start an election when the election timer expires, or when the leader requests an
+            // election.
             .onMessage(CheckElectionTimer.class, ifExpired(this::onElectionTimeout))
             .onMessage(TimeoutNow.class, this::onTimeoutNow));
   }
 
   /**
-   * Leaves a running election timer alone. Otherwise a candidate that cannot win could keep all
-   * other peers from starting an election, by sending ever newer terms.
+   * Starts the election timer, unless it is already running. A running timer is not restarted,
+   * because a candidate that cannot win could otherwise prevent all other peers from starting an
+   * election by sending ever newer terms.
    */
   @Override
   Role start() {
@@ -70,12 +80,14 @@ final class Follower extends Role {
     return this;
   }
 
-  // Log replication (§5.3). The numbers are those of the rules for AppendEntries in Figure 2.
+  // Log replication (§5.3). The numbered comments follow the rules for AppendEntries in Figure 2.
 
   private void onAppendEntries(AppendEntries request) {
     // 1. Role.onEnvelope has already rejected the request if it is from an older term (§5.1).
-    // For reads without a quorum round, the follower promises to elect no other leader for a
-    // while (thesis §6.4.1). The duration is 0 unless such leases are switched on.
+    //
+    // Promise not to help elect another leader for the duration of the leader's lease, so that the
+    // leader can answer reads without contacting a quorum (thesis §6.4.1). The duration is 0 unless
+    // leases are enabled.
     peer.leasePromise().give(request.leaseNanos());
     heardFromLeader(request.from(), request.commitIndex());
     reads.onAppendEntries(request);
@@ -91,17 +103,20 @@ final class Follower extends Role {
       rejectForMemory(request);
       return;
     }
-    // 3. It deletes an entry that conflicts with a new one, and all entries after that entry.
-    // 4. It appends the entries that its log lacks.
+    // 3. The follower deletes an entry that conflicts with a new entry, and all entries after it.
+    // 4. The follower appends the entries that are not already in its log.
     state.appendFromLeader(request.previous(), request.entries());
     acknowledge(request);
-    // 5. Its commit index follows the leader's, but not beyond the entries of this request. Only
-    // these are known to match the leader's log; later ones may come from an earlier leader.
-    // A committed entry is on a quorum of disks, so applying it need not wait for this peer's disk.
+    // 5. The follower advances its commit index to the leader's commit index, but not beyond the
+    // entries of this request. Only these entries are known to match the leader's log; later
+    // entries may come from an earlier leader. A committed entry is already on the disks of a
+    // quorum, so the follower can apply it without waiting for its own disk.
     commitThrough(request.commitIndex().min(request.lastIndex()));
   }
 
-  /** Follows the sender of a request, and restarts the election timer (§5.2). */
+  /**
+   * Records the sender of a request as the current leader, and restarts the election timer (§5.2).
+   */
   private void heardFromLeader(PeerId from, LogIndex leaderCommitIndex) {
     peer.leaderContact().heard(from);
     electionTimer.restart();
@@ -115,10 +130,10 @@ final class Follower extends Role {
   }
 
   /**
-   * Tells the leader how much of its log this follower has stored. The leader counts the reply
-   * towards a quorum, so a reply never covers entries that are not durable (thesis §10.2.1). The
-   * reply normally waits for the disk. The first request of a heartbeat round can also get an
-   * earlier reply, which covers only the entries that are durable already.
+   * Reports to the leader how much of the log this follower has stored. The leader counts the reply
+   * toward a quorum, so a reply never covers entries that are not durable (thesis §10.2.1). The
+   * reply normally waits for the disk. The first request of a heartbeat round can also receive an
+   * earlier reply, which covers only the entries that are already durable.
    */
   private void acknowledge(AppendEntries request) {
     var isFullyAnswered = answerHeartbeatRound(request);
@@ -128,10 +143,11 @@ final class Follower extends Role {
   }
 
   /**
-   * Answers the first request of each heartbeat round at once, with only the entries that are
-   * already durable. Otherwise a slow disk would look to the leader like a follower that is down.
+   * Answers the first request of each heartbeat round immediately, acknowledging only the entries
+   * that are already durable. Otherwise the leader could not distinguish a follower with a slow
+   * disk from a follower that is down.
    *
-   * @return whether a reply was sent that covers all entries of the request
+   * @return true if a reply was sent that covers all entries of the request
    */
   private boolean answerHeartbeatRound(AppendEntries request) {
     if (request.round() <= answeredRound || !isTermAndPromiseDurable()) {
@@ -157,15 +173,19 @@ final class Follower extends Role {
     }
   }
 
-  /** Any reply renews the leader's lease, so it relies on the term and on the lease promise. */
+  /**
+   * Returns true if this peer's current term and its lease promise to the leader are durable. Every
+   * reply must wait for this condition, because any reply renews the leader's lease.
+   */
   private boolean isTermAndPromiseDurable() {
     return peer.persistence().isDurable(state.replyBarrier());
   }
 
   /**
-   * Rejects entries for which this peer has no memory. The rejection names index 0, which every log
-   * contains, so the leader sees no conflict and sends the same entries again. The follower still
-   * commits the entries that it has, so that a snapshot can free their memory.
+   * Rejects entries for which this peer has no memory. The rejection specifies index 0, which every
+   * log contains, so the leader does not treat it as a log conflict and sends the same entries
+   * again. The follower still commits the entries that it already has, so that a snapshot can free
+   * their memory.
    */
   private void rejectForMemory(AppendEntries request) {
     peer.snapshots().freeMemoryIfNeeded();
@@ -195,27 +215,36 @@ final class Follower extends Role {
     return leader.isPresent() ? become.followerOf(Optional.empty()) : this;
   }
 
-  /** A follower that has heard from its leader recently helps no other peer (thesis §4.2.3). */
+  /**
+   * Also returns true if this follower has heard from its leader recently. The follower then does
+   * not help to elect another peer (thesis §4.2.3).
+   */
   @Override
   boolean mayHaveActiveLeader() {
     return leader.isPresent() && peer.leaderContact().isRecent() || super.mayHaveActiveLeader();
   }
 
-  /** Starts an election at once, because the leader transfers its leadership (thesis §3.10). */
+  /**
+   * Starts an election immediately, without a pre-vote, because the leader is transferring its
+   * leadership to this peer (thesis §3.10).
+   */
   private Role onTimeoutNow(TimeoutNow request) {
-    // A peer that cannot apply a committed entry must not take over. The leader may transfer
-    // leadership because it cannot apply the entry either.
+    // A peer that cannot apply a committed entry must not take over. The leader may be transferring
+    // its leadership precisely because it cannot apply the same entry.
     return shouldCampaign() && peer.applyRetry().failedEntry().isEmpty()
         ? become.candidate(/* isTransfer= */ true)
         : this;
   }
 
-  /** Returns whether this peer could be elected now, but only as an {@link InterimLeader}. */
+  /**
+   * Returns true if this peer has no leader and may start an election, but could not serve clients
+   * if it won, and so would only become an {@link InterimLeader}.
+   */
   boolean mayBeInterimLeader() {
     return leader.isEmpty() && !mayHaveActiveLeader() && mayCampaign() && !shouldCampaign();
   }
 
-  // Snapshots (§7). SnapshotInstaller has the rules of Figure 13.
+  // Snapshots (§7). SnapshotInstaller implements the rules of Figure 13.
 
   private void onInstallSnapshot(InstallSnapshot request) {
     heardFromLeader(request.from(), request.chunk().meta().position().index());
@@ -259,13 +288,20 @@ final class Follower extends Role {
     super.onStateChanged();
   }
 
-  /** Redirects the waiting reads to the leader, because this peer's state does not advance. */
+  /**
+   * Redirects the pending reads to the leader, because this peer's state cannot advance while an
+   * entry fails to apply.
+   */
   @Override
   void onApplyFailed() {
     reads.abandon(leader);
   }
 
-  /** A follower has no candidacy to give up, but it may receive no more entries for its reads. */
+  /**
+   * Keeps the follower role, because a follower has no candidacy or leadership to give up. If the
+   * group knows this peer under a different incarnation (see {@code PeerState}), the pending reads
+   * are redirected, because the peer may never receive the entries that they are waiting for.
+   */
   @Override
   Role withdraw() {
     if (state.hasIncarnationMismatch()) {

@@ -17,11 +17,14 @@ import java.util.SortedMap;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * An elected peer that cannot serve as the leader, for example because it has lost its snapshot or
- * has an outdated state machine. This role is not in the paper. It is needed when such a peer has a
- * newer log than all peers that can serve, and therefore cannot vote for them (§5.4.1). The interim
- * leader replicates its log, and then transfers leadership (thesis §3.10) or steps down after an
- * election timeout. It appends no entries, commits nothing and serves no clients.
+ * The role of a peer that has won an election but cannot serve as the leader, for example because
+ * it has lost its snapshot or has an outdated state machine. This role is not in the Raft paper.
+ *
+ * <p>The role is needed when such a peer has a more up-to-date log than all peers that can serve.
+ * The peer cannot vote for any of them (§5.4.1), so the group might otherwise be unable to elect a
+ * leader. The interim leader replicates its log, and then transfers leadership (thesis §3.10) or
+ * steps down after an election timeout. It appends no entries, commits nothing and serves no
+ * clients.
  */
 final class InterimLeader extends Role {
   private final Replicator replicator;
@@ -66,7 +69,10 @@ final class InterimLeader extends Role {
     return this;
   }
 
-  /** Asks each peer with the whole log to take over, because some of them may be unable to lead. */
+  /**
+   * Asks the follower to take over if it has the whole log. Every such follower is asked, because
+   * some followers may be unable to lead.
+   */
   private Role onAppendAccepted(AppendAccepted reply) {
     replicator.advanceMatchIndex(reply);
     if (reply.matchIndex().equals(state.log().lastIndex())) {

@@ -51,9 +51,14 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Sends heartbeats, appends the commands of clients to its log, replicates them, and commits the
- * entries that a quorum has stored (§5.2 to §5.4). The four numbered sections follow the four rules
- * for leaders in Figure 2. The additions of the thesis come after them.
+ * The role of a peer that leads its group. The leader sends heartbeats, appends the commands of
+ * clients to its log, replicates them, and commits the entries that a quorum has stored (§5.2 to
+ * §5.4).
+ *
+ * <p>The four numbered sections of this class follow the four rules for leaders in Figure 2. The
+ * later sections cover the extensions from Ongaro's thesis, such as client sessions, reads and
+ * leadership transfer. This class routes the messages, and delegates most of the work to the
+ * components in {@link LeaderParts}.
  */
 final class Leader extends Role {
   private static final HeartbeatTick HEARTBEAT = new HeartbeatTick();
@@ -117,7 +122,8 @@ final class Leader extends Role {
   // in each heartbeat interval, so that their election timers do not expire (§5.2).
 
   /**
-   * The first AppendEntries carries a no-op, whose commit also commits all earlier entries (§8).
+   * Appends a no-op entry and sends it to all followers in the first AppendEntries. Committing the
+   * no-op also commits all entries of earlier terms (§8).
    */
   @Override
   Role start() {
@@ -144,9 +150,9 @@ final class Leader extends Role {
   }
 
   /**
-   * Schedules the next tick. The timer is not periodic: ticks would accumulate in the mailbox of a
-   * busy leader, and each of them would count as a heartbeat interval in which the followers could
-   * have answered.
+   * Schedules the next heartbeat tick. The timer is not periodic, because periodic ticks would
+   * accumulate in the mailbox of a busy leader, and each tick would count as a heartbeat interval
+   * in which the followers could have answered.
    */
   private void scheduleHeartbeat() {
     var interval = context.settings().heartbeatInterval();
@@ -172,9 +178,10 @@ final class Leader extends Role {
     commands.replyToClient(index, outcome);
   }
 
-  // 3. The leader sends each follower the entries from its nextIndex on. A success raises
-  // matchIndex. After a rejection, the leader lowers nextIndex and retries (§5.3). Unlike in the
-  // paper, nextIndex already rises when the entries are sent (thesis §10.2.2).
+  // 3. The leader sends each follower the entries from that follower's nextIndex on. A successful
+  // reply advances matchIndex. After a rejection, the leader decreases nextIndex and retries
+  // (§5.3). Unlike in the paper, nextIndex advances as soon as the entries are sent (thesis
+  // §10.2.2).
 
   /**
    * Sends the entries that were appended since the last flush, and writes them to the leader's own
@@ -199,12 +206,15 @@ final class Leader extends Role {
   private void onAppendRejected(AppendRejected reply) {
     if (!followers.isOutdatedRound(reply.from(), reply.round())) {
       replicator.retryFromEarlierIndex(reply);
-      reads.answer(); // A rejection, too, shows that the follower still follows this leader.
+      // Answer the pending reads, because a rejection also confirms that the follower still
+      // recognizes this leader.
+      reads.answer();
     }
   }
 
   // 4. The leader commits the highest entry of its own term that a quorum has stored, and with it
-  // all earlier entries (§5.3, §5.4.2). The next AppendEntries tells the followers.
+  // all earlier entries (§5.3, §5.4.2). The followers learn the new commit index from the next
+  // AppendEntries.
 
   private Role commit() {
     checkInvariants();
@@ -220,14 +230,17 @@ final class Leader extends Role {
   }
 
   /**
-   * The index through which a peer has stored the log. The leader counts only the entries on its
-   * own disk, so a quorum of followers can commit an entry before the leader has stored it.
+   * Returns the index up to which a peer has stored the log. For the leader itself, only the
+   * entries that are durable on its own disk count. A quorum of followers can therefore commit an
+   * entry before the leader has stored it.
    */
   private LogIndex matchIndex(PeerId member) {
     return member.equals(state.id()) ? peer.persistence().durableIndex() : followers.match(member);
   }
 
-  /** The leader's own write may be the one that completes a quorum. */
+  /**
+   * Tries to advance the commit index, because the leader's own write may have completed a quorum.
+   */
   @Override
   Role onDurable() {
     return commit();
@@ -286,13 +299,20 @@ final class Leader extends Role {
 
   // Snapshots (§7) and membership (§6).
 
-  /** A snapshot transfer may fail and restart between two heartbeats, which delays a new voter. */
+  /**
+   * Handles a follower's progress in receiving a snapshot, and checks whether new voters are
+   * catching up in time. The check runs here as well as on heartbeats, because a snapshot transfer
+   * may fail and restart between two heartbeats, which delays a new voter.
+   */
   private void onInstallSnapshotReply(InstallSnapshotReply reply) {
     replicator.onInstallSnapshotReply(reply);
     membership.checkCatchUp();
   }
 
-  /** Sends the entries that slow followers have not received, before the snapshot discards them. */
+  /**
+   * Handles the result of taking a snapshot. Entries that were deferred for slow followers until
+   * the next heartbeat are sent first, because the snapshot may discard those entries from memory.
+   */
   private void onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
     replicator.sendDeferred();
     peer.snapshots().onTakeResult(result);
@@ -312,7 +332,9 @@ final class Leader extends Role {
     return membership;
   }
 
-  /** Performs the checks that need no timer of their own. */
+  /**
+   * Performs the periodic checks that run on each heartbeat tick instead of on a separate timer.
+   */
   private void doPeriodicWork() {
     commands.refusalReporter().publishDue();
     replicator.catchUp().releaseUnneeded();
@@ -324,8 +346,9 @@ final class Leader extends Role {
   // Stepping down.
 
   /**
-   * Checks whether no quorum has answered for an election timeout, and reports that (thesis §6.2).
-   * Another leader may exist by then, and the clients should find it.
+   * Returns true, and publishes an event, if no quorum has answered within the maximum election
+   * timeout (thesis §6.2). The leader must then step down, because another leader may exist by now
+   * and clients need to find that leader.
    */
   private boolean hasLostQuorum() {
     followers.adaptElectionTimeout();
@@ -339,7 +362,9 @@ final class Leader extends Role {
     return true;
   }
 
-  /** Steps down, because a configuration in which this peer is no voter is committed (§6). */
+  /**
+   * Steps down, because a configuration in which this peer is not a voter has been committed (§6).
+   */
   private Role stepDownAfterRemoval() {
     // Tells the followers, including removed ones, that the configuration is committed.
     heartbeats.sendImmediately();
@@ -352,7 +377,10 @@ final class Leader extends Role {
     transfer.prepareToStop(request);
   }
 
-  /** Transfers leadership, because another peer may be able to apply the failed entry. */
+  /**
+   * Handles a committed entry that this leader cannot apply. Fails the pending reads and starts a
+   * leadership transfer, because another peer may be able to apply the entry.
+   */
   @Override
   void onApplyFailed() {
     commands.applyFailed();

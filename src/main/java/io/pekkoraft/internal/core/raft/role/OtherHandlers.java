@@ -32,8 +32,12 @@ import org.apache.pekko.actor.typed.PreRestart;
 import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
 
 /**
- * The message handlers that all roles share and that are not rules of Figure 2: the handlers of the
- * features, and those for the status, for snapshots (§7) and for stopping the peer.
+ * The message handlers that all roles share and that do not implement a rule of Figure 2. They are
+ * kept out of {@link Role}, so that the roles can be read next to the Raft paper.
+ *
+ * <p>The handlers cover status requests, snapshots (§7), messages that were meant for another role,
+ * and stopping the peer. This class also adds the handlers of the role's features ({@link
+ * PeerFeature}), which are extensions beyond Raft such as timers and the repair of lost data.
  */
 final class OtherHandlers {
   private final Peer peer;
@@ -49,7 +53,10 @@ final class OtherHandlers {
     this.inspector = inspector;
   }
 
-  /** Adds the handlers to those of {@code role}, which take precedence. */
+  /**
+   * Adds the shared handlers after the handlers of {@code role}, so that the role's own handlers
+   * take precedence.
+   */
   ReceiveBuilder<RaftMessage> addTo(ReceiveBuilder<RaftMessage> handlers, Role role) {
     role.features.addHandlers(
         new PeerFeature.Handlers() {
@@ -70,7 +77,7 @@ final class OtherHandlers {
         .onMessage(SnapshotProgress.TakeResult.class, role.stay(snapshots::onTakeResult))
         .onMessage(SelfMessage.RenewSnapshot.class, role.stay(renew -> renewSnapshot(role)))
         .onMessage(SelfMessage.DiscardLog.class, role.stay(this::onDiscardLog))
-        // The status.
+        // Status requests.
         .onMessage(GetStatus.class, role.stay(get -> get.replyTo().tell(inspector.status())))
         .onMessage(
             Inspect.class, role.stay(get -> get.replyTo().tell(inspector.details(get.entries()))))
@@ -89,7 +96,10 @@ final class OtherHandlers {
         .onSignal(PreRestart.class, restart -> onStop());
   }
 
-  /** Returns whether a role that has no handler for the message may ignore it. */
+  /**
+   * Returns true if a role that has no handler for the message may ignore it, such as a late reply
+   * that was meant for the peer's previous role.
+   */
   private static boolean isForAnotherRole(RaftMessage message) {
     return message instanceof PeerMessage.FromMember
         || message instanceof ReadIndexReply
@@ -107,8 +117,8 @@ final class OtherHandlers {
 
   private void renewSnapshot(Role role) {
     if (role.name() == RaftStatus.Role.FOLLOWER) {
-      // A follower can give up the entries that it retains for other peers: the leader has them
-      // too.
+      // Release the applied entries that this follower retains for other peers, so that the old
+      // journal records can be deleted. The leader retains those entries as well.
       peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
     }
     peer.snapshots().renew();
@@ -119,22 +129,29 @@ final class OtherHandlers {
     peer.snapshots().renew();
   }
 
-  /** Replies at once. {@link Leader} has its own handler, which transfers leadership first. */
+  /**
+   * Marks the peer as preparing to stop, and replies immediately. {@link Leader} has its own
+   * handler, which transfers leadership first.
+   */
   private Role onPrepareToStop(Role role, PrepareToStop request) {
     peer.prepareToStop();
     request.replyTo().tell(Done.done());
     return role.withdraw();
   }
 
-  /** Fails the peer, because recovery ends before the first role starts, and happens only once. */
+  /**
+   * Fails the peer on an unexpected recovery result. Recovery happens only once, and completes
+   * before the first role starts.
+   */
   private Role onRecovered(SelfMessage recovered) {
     throw new IllegalStateException(
         peer.state().id() + " has recovered already, but received another recovery result.");
   }
 
   /**
-   * Stops the peer after one of its child actors has failed. The peer releases its resources at
-   * once, because its {@code PostStop} signal only arrives after all other children have stopped.
+   * Stops the peer after one of its child actors has failed. The peer releases its resources
+   * immediately, because its {@code PostStop} signal arrives only after all its other children have
+   * stopped.
    */
   private Role onFailed(String child, Throwable cause) {
     onStop();

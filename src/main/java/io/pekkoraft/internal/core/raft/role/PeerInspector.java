@@ -24,8 +24,9 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
- * Reports a peer's state at one moment: its status, its details, and the facts from which {@code
- * PeerDiagnosis} derives an explanation.
+ * Builds the reports on a peer's current state with which the peer answers monitoring requests: its
+ * status, its details (the status together with the last log entries), and an explanation of its
+ * problems, which {@code PeerDiagnosis} derives from the facts that are collected here.
  */
 record PeerInspector(
     Peer peer,
@@ -67,13 +68,19 @@ record PeerInspector(
         peer.applier().lastChanged());
   }
 
-  /** A peer that waits for a snapshot can't help a quorum, however few entries it lacks. */
+  /**
+   * Returns the index that this peer must apply before it counts as caught up. If the peer is
+   * receiving a snapshot, the result is at least the snapshot's index, because the peer cannot
+   * contribute to a quorum until the snapshot is installed, however few entries it is missing.
+   */
   private LogIndex catchUpTarget() {
     var ofSnapshot = incomingSnapshot().map(LogPosition::index).orElse(LogIndex.ZERO);
     return peer.applyLoop().catchUpTarget().max(ofSnapshot);
   }
 
-  /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */
+  /**
+   * Returns the peer's details, with at most {@code maxEntries} entries from the end of its log.
+   */
   PeerDetails details(int maxEntries) {
     var log = state.log();
     var last = log.lastIndex().value();
@@ -133,7 +140,7 @@ record PeerInspector(
     peer.snapshots().failure().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
     failures.addAll(features.leaderActorFailures().problems());
-    // All peers know the same failed timers, so only the leader reports them.
+    // Only the leader reports failed timers, because all peers would report the same failures.
     if (currentRole.get().name() == RaftStatus.Role.LEADER) {
       failures.addAll(features.failedTimers().problems());
     }

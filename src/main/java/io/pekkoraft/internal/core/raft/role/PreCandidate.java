@@ -15,9 +15,10 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Asks the other voters whether it could win an election, before it starts one (pre-vote, thesis
- * §9.6). Without this step, a disconnected peer would keep increasing its term, and would depose
- * the leader when it reconnects. A pre-vote changes nothing on any peer.
+ * The role of a peer that asks the other voters whether it could win an election, before it starts
+ * the election (pre-vote, thesis §9.6). Without this step, a disconnected peer would keep
+ * increasing its term, and would depose the leader when it reconnects. A pre-vote request does not
+ * change the term or the vote of any peer.
  */
 final class PreCandidate extends Role {
   private final VoteTally tally;
@@ -40,20 +41,21 @@ final class PreCandidate extends Role {
   Role start() {
     become.publishRole();
     electionTimer.restart();
-    // The request carries the current term. Only a real election would start the next one.
+    // The request carries the current term, because only a real election increments the term.
     var request = new PreVote(state.id(), state.term(), state.log().last());
     state.otherVoters().forEach(other -> outbox.sendNow(other, request));
     return count(state.id());
   }
 
   /**
-   * The voter may be in an older term, so the term of the request decides whether a reply counts.
+   * Counts a granted pre-vote. The voter may be in an older term, so the reply is matched by the
+   * term of the request rather than by the voter's term.
    */
   private Role onPreVoteReply(PreVoteReply reply) {
     return reply.granted() && reply.requestTerm().equals(state.term()) ? count(reply.from()) : this;
   }
 
-  /** Starts the real election when a quorum has granted its pre-votes. */
+  /** Records a pre-vote, and starts the real election once a quorum has granted its pre-votes. */
   private Role count(PeerId voter) {
     var hasQuorum = tally.add(voter);
     return hasQuorum ? become.candidate(/* isTransfer= */ false) : this;

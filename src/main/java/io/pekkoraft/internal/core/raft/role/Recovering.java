@@ -51,9 +51,19 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The behavior of a peer before its first role. The peer waits until its persistence actor has read
- * the journal and its snapshot is loaded. A peer that belongs to no group founds or joins one
- * ({@link GroupFormation}).
+ * The behavior of a peer from its start until it enters its first role, as a follower. Until then,
+ * the peer answers status requests and rejects client requests.
+ *
+ * <p>The peer waits until its persistence actor has read the journal and its snapshot has been
+ * loaded. Two further steps may be needed:
+ *
+ * <ul>
+ *   <li>A peer that does not belong to a group yet bootstraps a new group or joins an existing
+ *       group ({@link GroupFormation}).
+ *   <li>If the journal requires the group to continue at a new, higher index (a <em>new
+ *       start</em>), for example after a recovery from the loss of a quorum, the peer replaces its
+ *       log with a snapshot at that index ({@link LogRenewal}).
+ * </ul>
  */
 public final class Recovering extends AbstractBehavior<RaftMessage> {
   private final TimerScheduler<RaftMessage> timers;
@@ -80,7 +90,8 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
           setup.persistence().spawn(context, context.getSelf().narrow(), RaftDispatchers.PEERS_ID);
       this.workers = SnapshotWorkers.spawn(context, setup);
     } catch (RuntimeException e) {
-      // No behavior exists yet whose PostStop handler would unregister the peer.
+      // Unregister the peer here, because no behavior exists yet whose PostStop handler would do
+      // so.
       setup.environment().network().unregister();
       throw e;
     }
@@ -213,18 +224,20 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     try {
       var peer =
           new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
-      // A snapshot of a newer version needs another release. The peer stays up to say so to
-      // clients.
+      // Fail if the group's only voter cannot load its snapshot. The exception is a snapshot that
+      // needs a different version of the state machine: only another release can load it, so the
+      // peer keeps running in order to report that to clients.
       if (snapshotFailure.filter(reason -> !MachineVersion.isMismatch(reason)).isPresent()
           && journal.isComplete()
           && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {
-        // No other peer can lead and send a snapshot. A restart tries the file again.
+        // No other peer can become the leader and send a snapshot. After a restart, the peer tries
+        // to load the file again.
         return onFailed("recovery", new SnapshotException(snapshotFailure.get()));
       }
       snapshotFailure.ifPresent(peer.state()::loseSnapshot);
       return new RoleTransitions(peer, journal).start();
     } catch (RuntimeException e) {
-      memory.close(); // No role exists yet that would close the account.
+      memory.close(); // Close the account here, because no role exists yet that would close it.
       throw e;
     }
   }
@@ -305,7 +318,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   }
 
   private Behavior<RaftMessage> onFailed(String child, Throwable cause) {
-    onStop(); // PostStop only arrives after all other children have stopped.
+    onStop(); // Clean up now, because PostStop arrives only after all other children have stopped.
     throw childFailure(setup.group(), setup.id(), child, cause);
   }
 

@@ -46,20 +46,24 @@ import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The behavior of a peer's actor in one role. This class has the rules of Figure 2 that hold for
- * all servers, and the rules for answering {@code RequestVote}. The subclasses {@link Follower},
- * {@link PreCandidate}, {@link Candidate} and {@link Leader} add the rules of their role. Each
- * message handler returns the role that handles the next message.
+ * The behavior of a peer's actor in one Raft role. This class implements the rules of Figure 2 that
+ * apply to all servers, and the rules for answering {@code RequestVote}. The subclasses {@link
+ * Follower}, {@link PreCandidate}, {@link Candidate} and {@link Leader} add the rules of their
+ * role. Each message handler returns the role that handles the next message.
  *
- * <p>A message from another peer arrives in an {@code PeerEnvelope}. {@link #onEnvelope} checks its
- * term, and only then passes the message itself to the handlers that a role lists in {@code
- * createReceive}.
+ * <p>A message from another peer arrives in a {@code PeerEnvelope}. {@link #onEnvelope} checks the
+ * sender and the term, and only then passes the enclosed message to the handlers that a role lists
+ * in {@code createReceive}.
  *
- * <p>The peer never blocks on its disk. A change of the term, the vote or the log takes effect in
- * memory at once, and is <em>staged</em> for the next write. {@link #onFlush} starts that write,
- * and when {@link #onStored} reports its completion, the change is <em>durable</em>. A message that
- * relies on a change is sent with {@code outbox.sendWhenDurable}, which holds it back until all
- * earlier changes are durable.
+ * <p>The peer never blocks on its disk. A change to the term, the vote or the log takes effect in
+ * memory immediately, and is <em>staged</em> for the next write. {@link #onFlush} starts that
+ * write, and when {@link #onStored} reports its completion, the change is <em>durable</em>. A
+ * message that relies on a change is sent with {@code outbox.sendWhenDurable}, which delays the
+ * message until all earlier changes are durable.
+ *
+ * <p>Extensions beyond the paper and the thesis, such as state machine timers and the repair of
+ * lost data, are called <em>features</em> ({@link PeerFeature}). A role notifies its features of
+ * what happens, and a feature can forbid an action such as voting.
  */
 public abstract class Role extends AbstractBehavior<RaftMessage> implements RoleStatus {
   protected final Peer peer;
@@ -69,11 +73,15 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   protected final ElectionTimer electionTimer;
 
   /**
-   * Changes the role: {@code become.leader()} creates a {@link Leader}, starts it and returns it.
+   * Changes the peer's role. For example, {@code become.leader()} creates a {@link Leader}, starts
+   * it and returns it.
    */
   protected final RoleTransitions become;
 
-  /** The features of this role, such as timers and repairs. They are set before the role starts. */
+  /**
+   * The extensions beyond Raft that are active in this role, such as state machine timers and the
+   * repair of lost data. The field is set before the role starts.
+   */
   protected PeerFeature features;
 
   Role(Peer peer, RoleTransitions become) {
@@ -89,10 +97,13 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   /** Performs the first steps of this role. Returns the role that handles the next message. */
   abstract Role start();
 
-  /** Releases what this role holds, before the next role starts. */
+  /** Releases the resources of this role. Called before the next role starts. */
   void leave() {}
 
-  /** Completes the handlers of a role with those of all roles. The first matching handler wins. */
+  /**
+   * Adds the handlers that all roles share to the handlers of one role, and builds the result. The
+   * first matching handler is used, so the role's own handlers take precedence.
+   */
   protected final Receive<RaftMessage> withCommonRules(ReceiveBuilder<RaftMessage> ofRole) {
     var rules =
         ofRole
@@ -112,7 +123,10 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     return become.otherHandlers().addTo(rules, this).build();
   }
 
-  /** Adapts a handler after which the peer keeps its role. */
+  /**
+   * Wraps a handler that does not change the role, so that it returns this role as the next
+   * behavior.
+   */
   final <M> Function<M, Behavior<RaftMessage>> stay(Consumer<M> handler) {
     return message -> {
       handler.accept(message);
@@ -125,7 +139,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   private Behavior<RaftMessage> onEnvelope(PeerEnvelope envelope) throws Exception {
     var verdict = become.senderCheck().check(envelope, knownPeers(), leader());
     if (verdict != SenderCheck.Verdict.ACCEPT) {
-      // The sender or this peer has lost its disk, or belongs to another group.
+      // Drop the message, for example because the sender or this peer has lost its disk or belongs
+      // to another group. WITHDRAW means that this peer is the one at fault.
       return verdict == SenderCheck.Verdict.WITHDRAW ? withdraw() : this;
     }
     var message = envelope.message();
@@ -139,7 +154,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
       state.startTerm(message.term());
       return become.follower().handle(message);
     }
-    // A peer that has missed an election can still grant a pre-vote.
+    // Accept a PreVoteReply from an older term too, because a peer that has missed an election can
+    // still grant a pre-vote.
     if (message.term().equals(state.term()) || message instanceof PreVoteReply) {
       return handle(message);
     }
@@ -147,27 +163,39 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     return this;
   }
 
-  /** Passes a message of the current term to its handler, and returns the next role. */
+  /**
+   * Passes a message that has passed the term check to the features and then to the handler of the
+   * current role, and returns the next role.
+   */
   final Behavior<RaftMessage> handle(PeerMessage message) throws Exception {
     features.onPeerMessage(message);
-    var role = become.current(); // This role, unless a feature has just changed it.
+    // The current role is this role, unless a feature has just changed it.
+    var role = become.current();
     return role.receive(getContext(), message);
   }
 
-  /** Rule 1 of both RPCs: rejects a request of an older term, and names the current term (§5.1). */
+  /**
+   * Rejects an {@code AppendEntries} or {@code RequestVote} from an older term with a reply that
+   * contains the current term (rule 1 of both RPCs in Figure 2, §5.1). Other outdated messages are
+   * ignored.
+   */
   private void rejectOutdated(PeerMessage message) {
     var from = message.from();
     if (message instanceof AppendEntries request) {
       peer.leaderContact().heardDeposedLeader(request.term(), from);
-      // The reply names no round, because the sender may lead again by now, and must not take the
-      // reply for an answer to one of its new heartbeat rounds.
+      // Reply with heartbeat round 0 instead of the request's round. The sender may have become the
+      // leader again by now, and must not mistake the reply for an answer to one of its new
+      // heartbeat rounds.
       outbox.sendNow(from, rejection(request, 0));
     } else if (message instanceof RequestVote) {
       outbox.sendNow(from, new VoteReply(state.id(), state.term(), false, state.incarnation()));
     }
   }
 
-  /** Creates a rejection that names the last position at which the two logs could match. */
+  /**
+   * Creates a rejection of {@code request} whose hint is the last position at which this peer's log
+   * could match the leader's log.
+   */
   protected final AppendRejected rejection(AppendEntries request, long round) {
     var previous = request.previous();
     var hint = state.log().lastThatCouldMatch(previous);
@@ -178,9 +206,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   // All servers: voting (§5.2, §5.4.1).
 
   /**
-   * Rule 2 of RequestVote: a peer votes for at most one candidate in a term, and only for a
-   * candidate whose log is at least as up to date as its own. Candidates and leaders have voted for
-   * themselves, so they refuse.
+   * Answers a vote request according to rule 2 of RequestVote in Figure 2: a peer votes for at most
+   * one candidate in a term, and only for a candidate whose log is at least as up to date as its
+   * own. Candidates and leaders have already voted for themselves, so they reject the request.
    */
   private Role onRequestVote(RequestVote request) {
     var granted =
@@ -189,7 +217,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
             && mayVote();
     var reply = new VoteReply(state.id(), state.term(), granted, state.incarnation());
     if (!granted) {
-      outbox.sendNow(request.from(), reply); // A refusal promises nothing, so it need not wait.
+      // Send a rejection without waiting for the disk, because it promises nothing.
+      outbox.sendNow(request.from(), reply);
       return this;
     }
     state.voteFor(request.from());
@@ -203,8 +232,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   /**
    * Tells a pre-candidate whether this peer would vote for it. The answer changes nothing on this
-   * peer, so it does not wait for the disk (thesis §9.6). A peer also refuses for one minimum
-   * election timeout after it has voted, because the winner's first heartbeat may be on its way.
+   * peer, so it does not wait for the disk (thesis §9.6). In addition to the usual conditions, a
+   * peer rejects pre-votes for one minimum election timeout after it has voted, because the
+   * winner's first heartbeat may still be in flight.
    */
   private void onPreVote(PreVote request) {
     var wouldDisrupt = mayHaveActiveLeader() || peer.leaderContact().hasJustVoted();
@@ -219,10 +249,10 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   }
 
   /**
-   * Returns whether to ignore a vote request and its term. A peer does so while it may have an
-   * active leader (thesis §4.2.3), unless that leader has asked for the election. A removed or
-   * reconnected peer therefore cannot depose a working leader, and a leader can rely on a quorum
-   * that has answered it recently (thesis §6.4.1).
+   * Returns true if this peer must ignore a vote request, including its term. A peer ignores vote
+   * requests while it may have an active leader (thesis §4.2.3), unless that leader has requested
+   * the election. A removed or reconnected peer therefore cannot depose a working leader, and a
+   * leader can rely on a quorum that has answered it recently (thesis §6.4.1).
    */
   private boolean isDisruptive(RequestVote request) {
     // A request of a newer term would depose the leader. A request of the current term is harmless
@@ -258,7 +288,11 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
         && !features.forbids(Action.CAMPAIGN);
   }
 
-  /** Adapts a handler for the expiry of the election timer to the timer's message. */
+  /**
+   * Wraps a handler for the expiry of the election timer as a handler of {@code CheckElectionTimer}
+   * messages. The wrapped handler runs only if the timer has actually expired. A leadership
+   * transfer that is still waiting for its result fails at that point.
+   */
   protected final Function<CheckElectionTimer, Behavior<RaftMessage>> ifExpired(
       Supplier<Role> handler) {
     return message -> {
@@ -290,7 +324,10 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
             + " of its data directory. Replace that node, then restart this one.");
   }
 
-  /** The peers whose replies count. A leader also knows the peers that it is adding or removing. */
+  /**
+   * Returns the peers whose replies this role accepts. These are the members of the current
+   * configuration, and for a leader also the peers that it is adding or removing.
+   */
   KnownPeers knownPeers() {
     return become.senderCheck().configuredPeers();
   }
@@ -298,17 +335,20 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   // All servers: the term, the vote and the log are stored before the peer relies on them.
 
   /**
-   * Passes all changes since the last write to the peer's child actor {@code PeerPersistence},
-   * which persists them through Pekko Persistence and replies with {@code Stored}. After a change,
-   * the peer sends {@code Flush} to itself, so that the messages already in its mailbox share the
-   * write.
+   * Passes the changes made since the last write to the peer's persistence actor (see {@code
+   * PeerPersistence}), which persists them through Pekko Persistence and replies with {@code
+   * Stored}. After a change, the peer sends {@code Flush} to itself instead of writing immediately,
+   * so that the changes caused by the messages already in its mailbox share one write.
    */
   void onFlush() {
     peer.flush();
     features.onWriteProgress();
   }
 
-  /** Sends the votes and acknowledgements that have waited for the completed write. */
+  /**
+   * Handles the completion of a write, and sends the votes and acknowledgements that were waiting
+   * for it.
+   */
   private Role onStored(Stored stored) {
     peer.stored(stored.eventNumber());
     outbox.release();
@@ -322,7 +362,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     return this;
   }
 
-  /** The snapshots that are being sent to followers, and therefore must not be deleted. */
+  /**
+   * Returns the snapshots that are being sent to followers, and that therefore must not be deleted.
+   */
   Collection<SnapshotMeta> snapshotsBeingSent() {
     return List.of();
   }
@@ -378,18 +420,24 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     }
   }
 
-  /** Handles a read that this peer can't answer without a leader. */
+  /**
+   * Handles a read that this peer cannot answer without contacting a leader. By default, the client
+   * is redirected to the leader.
+   */
   void onReadThatNeedsLeader(ReadRequest<?> request) {
     redirect(request);
   }
 
-  /** Rejects a request that only a leader can serve, and names the leader if it is known. */
+  /**
+   * Rejects a request that only a leader can serve with {@code NotLeader}, which identifies the
+   * leader if it is known.
+   */
   final void redirect(Request<?> request) {
     var other = leader().filter(it -> !it.equals(state.id()));
     var error = features.whyNotServing().map(reason -> new NotLeader(reason, other));
     request.replyTo().tell(StatusReply.error(error.orElseGet(() -> new NotLeader(other))));
   }
 
-  /** Fails all client requests that wait in this role. */
+  /** Fails all client requests that are pending in this role. */
   void abandonRequests() {}
 }

@@ -10,7 +10,13 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedSet;
 
-/** Publishes the changes of a peer's role and leader, and measures the time without a leader. */
+/**
+ * Publishes a {@link RaftEvent} when a peer's role, term or known leader changes, and when the peer
+ * loses or regains a quorum. This class also measures how long the peer has been without a leader,
+ * which {@link PeerInspector} reports.
+ *
+ * <p>A peer (one member of a Raft group) keeps the same instance across all of its roles.
+ */
 final class RoleEvents {
   private final PeerContext context;
   private final PeerState state;
@@ -19,8 +25,8 @@ final class RoleEvents {
   private Optional<Long> leaderlessSinceNanos = Optional.empty();
 
   /**
-   * When this peer lost its quorum as the leader, in nanoseconds; empty if it has not lost a
-   * quorum, or has known a leader since.
+   * The time at which this peer, as the leader, lost its quorum, in nanoseconds of the monotonic
+   * clock. Empty if the peer has not lost a quorum, or if it has known a leader since then.
    */
   private Optional<Long> quorumLostAt = Optional.empty();
 
@@ -30,13 +36,21 @@ final class RoleEvents {
     this.transferReply = transferReply;
   }
 
-  /** Publishes the role, the term and the leader if one of them has changed. */
+  /**
+   * Publishes a {@code RoleChanged} event if the peer's role, term or leader differs from the last
+   * published event. Also publishes {@code QuorumRegained} if the peer had lost its quorum and now
+   * knows a leader again.
+   */
   void publish(RoleStatus role) {
     publish(role.name(), role.leader());
     role.leader().ifPresentOrElse(this::leaderFound, this::leaderLost);
   }
 
-  /** Publishes that a peer which stops no longer leads, campaigns or follows a leader. */
+  /**
+   * Publishes a final {@code RoleChanged} event for a peer that is stopping. The event reports a
+   * follower without a leader, because a stopped peer no longer leads, campaigns or follows a
+   * leader.
+   */
   void stopped() {
     publish(RaftStatus.Role.FOLLOWER, Optional.empty());
   }
@@ -50,10 +64,11 @@ final class RoleEvents {
   }
 
   /**
-   * Publishes that the leader steps down, because no quorum has answered.
+   * Publishes a {@code QuorumLost} event, which reports that the leader is stepping down because it
+   * has not received responses from a quorum.
    *
-   * @param silentVoters the voters that have not answered recently
-   * @param silence for how long no quorum has answered
+   * @param silentVoters the voters that have not responded recently
+   * @param silence how long the leader has been without responses from a quorum
    */
   void quorumLost(SortedSet<PeerId> silentVoters, Duration silence) {
     quorumLostAt = Optional.of(context.nanoTime() - silence.toNanos());
@@ -61,7 +76,10 @@ final class RoleEvents {
         new RaftEvent.QuorumLost(state.group(), state.id(), state.term(), silentVoters, silence));
   }
 
-  /** How long this peer has known no leader; empty if it knows one. */
+  /**
+   * Returns how long this peer has been without a known leader, or empty if the peer knows a
+   * leader.
+   */
   Optional<Duration> leaderlessFor() {
     return leaderlessSinceNanos.map(since -> Duration.ofNanos(context.nanoTime() - since));
   }

@@ -10,31 +10,44 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 
-/** The facts about a peer that only its current role knows. {@link PeerInspector} reports them. */
+/**
+ * The part of a peer's status that depends on its current role, such as the votes of a candidate or
+ * the replication progress that a leader tracks. Each role overrides the methods that apply to it,
+ * and {@link PeerInspector} includes the results in the peer's status and diagnosis.
+ */
 interface RoleStatus {
   RaftStatus.Role name();
 
-  /** The leader of the current term, or empty if this peer does not know it. */
+  /** Returns the leader of the current term, or empty if this peer does not know the leader. */
   default Optional<PeerId> leader() {
     return Optional.empty();
   }
 
-  /** The peers that have granted a vote or pre-vote; empty if this peer is not asking for votes. */
+  /**
+   * Returns the peers that have granted this peer a vote or pre-vote, or empty if this peer is not
+   * requesting votes.
+   */
   default Optional<SortedSet<PeerId>> votes() {
     return Optional.empty();
   }
 
-  /** The transfer of the leader's snapshot to this peer; empty if this peer is not a follower. */
+  /**
+   * Returns the object that receives and installs the leader's snapshots on this peer, or empty if
+   * this peer is not a follower.
+   */
   default Optional<SnapshotInstaller> snapshotInstaller() {
     return Optional.empty();
   }
 
-  /** The facts that only a leader knows; empty in other roles. */
+  /** Returns the diagnostic information that only a leader has, or empty in the other roles. */
   default Optional<PeerFacts.LeaderFacts> leaderFacts() {
     return Optional.empty();
   }
 
-  /** The progress of each follower; empty if this peer is not a leader. */
+  /**
+   * Returns the replication progress of each follower. The map is empty if this peer is not a
+   * leader.
+   */
   default SortedMap<PeerId, FollowerStatus> followers() {
     return new TreeMap<>();
   }

@@ -13,9 +13,14 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import java.util.Optional;
 
 /**
- * Changes the role of a peer (Figure 4). Each method ends the current role, creates the next role
- * with its {@link PeerFeatures}, and starts it. The rules of Figure 2 are in the roles, and not
- * here.
+ * Moves a peer from one role to the next: follower, pre-candidate, candidate or leader (Figure 4 of
+ * the Raft paper). Each transition method exits the current role, creates the next role, starts it
+ * and returns it. The roles call these methods, because the rules that decide when to change the
+ * role (Figure 2) are implemented in the roles themselves.
+ *
+ * <p>Each new role is also given its <em>features</em>, which {@link PeerFeatures} creates. A
+ * feature adds behavior beyond the core Raft algorithm, such as timers or the detection of a
+ * stalled disk.
  */
 final class RoleTransitions {
   private final Peer peer;
@@ -27,6 +32,9 @@ final class RoleTransitions {
   private Role current;
 
   /**
+   * Creates the objects that all roles of the peer share. The peer has no role until {@link #start}
+   * is called.
+   *
    * @param recovered the state that the peer has read from its journal
    */
   RoleTransitions(Peer peer, Recovered recovered) {
@@ -40,7 +48,7 @@ final class RoleTransitions {
     this.otherHandlers = new OtherHandlers(peer, features, this, inspector);
   }
 
-  /** Every peer starts as a follower (§5.2). */
+  /** Starts the peer's first role. Every peer starts as a follower (§5.2). */
   Role start() {
     var follower = follower();
     features.onPeerStart();
@@ -66,7 +74,10 @@ final class RoleTransitions {
   }
 
   /**
-   * @param isTransfer whether the leader has asked for this election (thesis §3.10)
+   * Makes the peer a candidate, which starts an election.
+   *
+   * @param isTransfer true if the leader has requested this election in order to transfer
+   *     leadership to this peer (thesis §3.10)
    */
   Role candidate(boolean isTransfer) {
     Invariant.check(
@@ -75,7 +86,11 @@ final class RoleTransitions {
     return enter(new Candidate(peer, this, isTransfer), features.ofAnyRole());
   }
 
-  /** Makes the winner of an election the leader, or an {@link InterimLeader} if it cannot serve. */
+  /**
+   * Makes the peer the leader after it has won an election. If the peer cannot serve as the leader,
+   * for example because its state machine is outdated, it becomes an {@link InterimLeader} instead,
+   * which only replicates its log and hands over leadership.
+   */
   Role leader() {
     var state = peer.state();
     Invariant.check(
@@ -103,7 +118,10 @@ final class RoleTransitions {
     return next.start();
   }
 
-  /** Reports the current role, term and leader to the event stream and to the features. */
+  /**
+   * Publishes the current role, term and leader on the event stream if they have changed, and
+   * notifies the features of the current role.
+   */
   void publishRole() {
     events.publish(current);
     current.features.onRoleChanged(current.leader());
@@ -113,7 +131,7 @@ final class RoleTransitions {
     return current;
   }
 
-  // The objects that all roles of the peer share, besides those of Peer.
+  // Accessors for the objects that all roles of the peer share, in addition to the objects in Peer.
 
   SenderCheck senderCheck() {
     return senderCheck;

@@ -1,7 +1,8 @@
 /**
  * The behaviors of a peer's actor: {@code Follower}, {@code PreCandidate}, {@code Candidate} and
- * {@code Leader}. They and their base class {@code Role} have the rules of Figure 2. A peer begins
- * as {@code Recovering}, which reads its journal. The documentation of the parent package says
- * where to start reading.
+ * {@code Leader}. These classes and their base class {@code Role} implement the rules of Figure 2
+ * of the Raft paper. A peer starts in the behavior {@code Recovering}, which waits for the peer's
+ * journal and snapshot to be read. The documentation of the parent package suggests where to start
+ * reading.
  */
 package io.pekkoraft.internal.core.raft.role;

@@ -1,10 +1,13 @@
 package io.pekkoraft.internal.core.raft.rules;
 
 /**
- * Thrown when a guarantee of Raft is violated, for example by two leaders in one term. The peer
- * must not continue, because that could spread a wrong state. Unlike after a violated {@link
- * io.pekkoraft.internal.core.common.util.Invariant}, it is not restarted: the stored state may be
- * wrong.
+ * Thrown when a peer detects that a safety guarantee of Raft has been violated, for example because
+ * there are two leaders in one term. The peer must stop, because it could otherwise spread an
+ * incorrect state to other peers.
+ *
+ * <p>A peer that fails an {@link io.pekkoraft.internal.core.common.util.Invariant} check is
+ * restarted. A peer that throws this exception is not restarted, because its stored state may be
+ * incorrect.
  */
 public final class SafetyViolation extends IllegalStateException {
   private static final long serialVersionUID = 1L;

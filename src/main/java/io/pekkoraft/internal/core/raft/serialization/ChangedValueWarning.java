@@ -14,22 +14,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns, once for each class, of a command, query, result or notification that Jackson reads back
- * as a different value. Thread-safe.
+ * Logs a warning if a command, query, result or notification that is serialized with Jackson is
+ * deserialized as a different value, for example because a field is not serialized. The warning is
+ * logged once for each class. Thread-safe.
  *
- * <p>Unlike a changed snapshot, such a value can't make replicas differ, because the leader too
- * applies the copy in its log. So it is not refused, and only the 1st, 2nd, 4th, 8th value of a
- * class and so on are compared, which costs a busy group nothing.
+ * <p>Unlike a snapshot that changes in serialization, such a value cannot make the replicas
+ * diverge, because the leader also applies the deserialized copy from its log. The value is
+ * therefore not rejected. Only the 1st, 2nd, 4th, 8th and so on value of each class is compared
+ * with its copy, so the cost for a busy group is negligible.
  */
 final class ChangedValueWarning {
   private static final Logger LOG = LoggerFactory.getLogger(ChangedValueWarning.class);
 
-  /** How many values of each class were written; negative after the warning. */
+  /**
+   * The number of serialized values of each class. The count is set to a negative number once the
+   * warning for the class has been logged.
+   */
   private final Map<Class<?>, AtomicLong> counts = new ConcurrentHashMap<>();
 
   private volatile @Nullable Consumer<RoundTripException> listener;
 
-  /** Compares every value from now on, and reports each change instead of logging it. */
+  /**
+   * From now on, compares every value with its deserialized copy instead of only a sample, and
+   * passes each difference to {@code listener} instead of logging it.
+   */
   void reportAllTo(Consumer<RoundTripException> listener) {
     this.listener = listener;
   }
@@ -58,7 +66,8 @@ final class ChangedValueWarning {
     } catch (RoundTripException e) {
       return Optional.of(e);
     } catch (Exception | LinkageError | StackOverflowError e) {
-      return Optional.empty(); // The receiver reports a value that can't be read.
+      // Ignore a value that cannot be deserialized, because its receiver reports that failure.
+      return Optional.empty();
     }
   }
 }

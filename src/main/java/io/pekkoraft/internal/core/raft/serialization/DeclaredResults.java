@@ -12,9 +12,13 @@ import java.util.Map;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Serializes a result with the type that its command or query declares. A result such as a {@code
- * List<Job>} can't implement a marker interface, and its class does not tell the type of its
- * elements. The manifest of such a result names the class of the request. Thread-safe.
+ * Serializes the result of a command or query by using the result type that the command or query
+ * declares, such as {@code List<Job>} for a {@code Query<List<Job>>}. Thread-safe.
+ *
+ * <p>Pekko chooses a serializer by the class of a value, which does not work for such a result: a
+ * {@code List} cannot implement a marker interface such as {@code CborSerializable}, and its class
+ * does not reveal the type of its elements. The manifest of the result therefore names the class of
+ * the request (the command or query), from which the reader derives the declared type.
  */
 final class DeclaredResults {
   private static final String MANIFEST_PREFIX = "result of ";
@@ -22,7 +26,10 @@ final class DeclaredResults {
   private final Serialization serialization;
   private final CborValueSerializer serializer;
 
-  /** The result types by the names of the requests that declare them. Copied on write. */
+  /**
+   * The declared result types, keyed by the class name of the command or query. The map is copied
+   * on each change, so it can be read without a lock.
+   */
   private volatile Map<String, DeclaredType> types = Map.of();
 
   DeclaredResults(Serialization serialization) {
@@ -35,9 +42,11 @@ final class DeclaredResults {
   }
 
   /**
-   * Whether a result must be written by this class. That is the case if the result has no
-   * serializer, or if it is generic, like a {@code Page<Job>} with the marker, also inside an
-   * {@code Optional}.
+   * Returns true if {@code result} must be serialized with its declared type instead of with Pekko
+   * Serialization. That is the case if no serializer is bound to the result's class. It is also the
+   * case for an instance of a generic class whose type arguments the request declares, such as a
+   * {@code Page<Job>} that implements {@code CborSerializable}, even if the instance is wrapped in
+   * an {@code Optional}.
    *
    * @param request the class of the command or query
    */
@@ -49,7 +58,10 @@ final class DeclaredResults {
             && typeOf(request).hasTypeArgumentsOf(content);
   }
 
-  /** Whether a command or query declares exactly this class as its result. */
+  /**
+   * Returns true if the command or query class {@code request} declares exactly the class {@code
+   * result} as its result type.
+   */
   boolean declares(Class<?> request, Class<?> result) {
     return typeOf(request).hasRawClass(result);
   }
@@ -77,8 +89,10 @@ final class DeclaredResults {
   }
 
   /**
-   * The name comes from the data, so it is accepted only for a command or a query. That class is
-   * neither initialized nor instantiated, and only its declaration decides what is read.
+   * Loads the request class that a result's manifest names. Because the name comes from serialized
+   * data and cannot be trusted, only a class that implements {@code Command} or {@code Query} is
+   * accepted. The class is neither initialized nor instantiated, and only its declared result type
+   * determines what is deserialized.
    */
   private Class<?> requestNamed(String name) {
     var problem =

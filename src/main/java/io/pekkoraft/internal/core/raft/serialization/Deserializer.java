@@ -21,13 +21,15 @@ import org.apache.pekko.serialization.Serializers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deserializes the application's values, with the results and errors of Pekko Serialization.
- * Thread-safe.
+ * Deserializes the application's values, such as commands and events. It returns the same results
+ * and throws the same errors as Pekko Serialization, but is faster for values that are serialized
+ * with Jackson. There is one instance for each actor system. Thread-safe.
  *
- * <p>For each value, Pekko's Jackson serializers look up its class by name and check that the class
- * is allowed, which takes longer than parsing a small value. Both depend only on the manifest. So
- * once Pekko has accepted a manifest that needs no migration, later values with that manifest are
- * parsed directly with the serializer's {@code ObjectMapper}.
+ * <p>For each value, Pekko's Jackson serializers look up the value's class by name and check that
+ * the class is allowed, which takes longer than parsing a small value. The outcome of both steps
+ * depends only on the manifest. Once Pekko has accepted a manifest that needs no migration, this
+ * class therefore parses later values with that manifest directly, using the serializer's {@code
+ * ObjectMapper}.
  */
 public final class Deserializer implements Extension {
   private static final ExtensionKey<Deserializer> KEY = new ExtensionKey<>(Deserializer::new);
@@ -37,7 +39,11 @@ public final class Deserializer implements Extension {
   private final DeclaredResults declaredResults;
   private final ChangedValueWarning changedValues = new ChangedValueWarning();
 
-  /** At most one for each serializer and class, whatever manifests arrive. Copied on write. */
+  /**
+   * The cached Jackson readers for the manifests that Pekko has accepted. The map has at most one
+   * reader for each serializer and class, so arbitrary incoming manifests cannot make it grow
+   * without limit. The map is copied on each change.
+   */
   private volatile Map<Format, ObjectReader> readers = Map.of();
 
   private record Format(int serializerId, String manifest) {}
@@ -57,8 +63,10 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * Like {@link #read}, but also accepts a value of the type that a command or query declares as
-   * its result. Such a type needs no serializer binding, so no other payload may use it.
+   * Deserializes the result of a command or query. In addition to the values that {@link #read}
+   * accepts, this method accepts a result that was serialized with its declared type (see {@link
+   * DeclaredResults}). A declared type needs no serializer binding, so this format must not be
+   * accepted for any payload other than a result.
    */
   Object readResult(byte[] bytes, int serializerId, String manifest) {
     return DeclaredResults.hasWritten(serializerId, manifest)
@@ -66,7 +74,10 @@ public final class Deserializer implements Extension {
         : read(bytes, serializerId, manifest);
   }
 
-  /** Returns the value, or throws the exception of its serializer, even a checked one. */
+  /**
+   * Deserializes a value. If the serializer fails, its exception propagates, even if it is a
+   * checked exception.
+   */
   public Object read(byte[] bytes, int serializerId, String manifest) {
     var format = new Format(serializerId, manifest);
     var reader = readers.get(format);
@@ -79,9 +90,11 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * Throws the serializer's exception if it can't read its own output.
+   * Checks that a serializer can deserialize the bytes that it has just produced, and throws the
+   * serializer's exception if it cannot.
    *
-   * @return the value that was read; null for the library's own types, which tests cover
+   * @return the deserialized value, or null for the library's own types, which are not checked
+   *     because the library's tests cover their serializers
    */
   public @Nullable Object requireReadable(byte[] bytes, Serializer serializer, String manifest) {
     return serializer instanceof ManifestSerializer
@@ -89,7 +102,10 @@ public final class Deserializer implements Extension {
         : read(bytes, serializer.identifier(), manifest);
   }
 
-  /** Like {@link #requireReadable}, but fails for all that version 0.3.0 could not read. */
+  /**
+   * Performs the same check as {@link #requireReadable}, but uses plain Pekko Serialization, so
+   * that the check fails for every value that version 0.3.0 of this library could not deserialize.
+   */
   @Nullable Object requireReadableInRelease030(
       byte[] bytes, Serializer serializer, String manifest) {
     return serializer instanceof ManifestSerializer
@@ -98,14 +114,18 @@ public final class Deserializer implements Extension {
   }
 
   /**
-   * Compares every value that this actor system encodes with its copy, and passes each change to
-   * {@code listener}. The simulator uses this to fail a run, where a real node logs a warning.
+   * From now on, compares every value that this actor system encodes with a Jackson serializer with
+   * its deserialized copy, and passes each difference to {@code listener}. The test kit's simulator
+   * uses this method to fail a run in a case in which a real node only logs a warning.
    */
   public void reportChangedValuesTo(Consumer<RoundTripException> listener) {
     changedValues.reportAllTo(listener);
   }
 
-  /** See {@link ChangedValueWarning}. */
+  /**
+   * Logs a warning if {@code bytes} is deserialized as a value that differs from {@code written}.
+   * Only a sample of the values of Jackson serializers is checked; see {@link ChangedValueWarning}.
+   */
   void warnIfChanged(Object written, byte[] bytes, Serializer serializer, String manifest) {
     if (JacksonSerializers.mapperOf(serializer).isPresent()) {
       changedValues.sample(
@@ -126,7 +146,8 @@ public final class Deserializer implements Extension {
     if (value != null && namesClassOf(value, format.manifest()) && !readers.containsKey(format)) {
       var serializer = valueSerializer.readerOf(format.serializerId(), value);
       JacksonSerializers.mapperOf(serializer)
-          // A manifest of another version than the current one needs a migration.
+          // Cache a reader only for the serializer's current manifest, because a manifest of
+          // another version needs a migration, which only Pekko performs.
           .filter(mapper -> Serializers.manifestFor(serializer, value).equals(format.manifest()))
           .ifPresent(mapper -> remember(format, mapper.readerFor(value.getClass())));
     }
@@ -139,7 +160,11 @@ public final class Deserializer implements Extension {
     readers = extended;
   }
 
-  /** False for a Scala object, which Pekko looks up instead of parsing it. */
+  /**
+   * Returns true if the manifest is the class name of {@code value}, optionally followed by {@code
+   * #} and a version. Returns false for a Scala singleton object, which Pekko looks up instead of
+   * parsing it.
+   */
   private static boolean namesClassOf(Object value, String manifest) {
     var name = value.getClass().getName();
     return manifest.startsWith(name)

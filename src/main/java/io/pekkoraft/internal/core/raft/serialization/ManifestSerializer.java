@@ -25,6 +25,8 @@ public abstract class ManifestSerializer extends SerializerWithStringManifest {
   protected abstract byte[] write(Object object) throws IOException;
 
   /**
+   * Deserializes an object of the type that {@code manifest} identifies.
+   *
    * @throws IOException if the manifest is unknown or the bytes are malformed
    */
   protected abstract Object read(byte[] bytes, String manifest) throws IOException;

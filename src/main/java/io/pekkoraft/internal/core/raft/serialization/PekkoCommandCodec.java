@@ -18,8 +18,9 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * Serializes the application's objects, such as commands, results and events, with Pekko
- * Serialization. Not thread-safe.
+ * Converts the application's objects, such as commands, results and events, to and from bytes with
+ * Pekko Serialization. Each payload includes the serializer id and the manifest, so that it can be
+ * decoded on another node or after a restart. Not thread-safe.
  *
  * <pre>
  *   payload := serializer id (4 bytes)
@@ -28,8 +29,8 @@ import org.apache.pekko.serialization.Serializers;
  *              output of the serializer
  * </pre>
  *
- * <p>The payload of {@link Done} is empty, because its serializer belongs to Pekko's remoting,
- * which an application in one JVM does not need.
+ * <p>{@link Done} is encoded as an empty payload, because its serializer is part of Pekko's
+ * remoting module, which an application that runs in a single JVM does not need.
  */
 public final class PekkoCommandCodec implements CommandCodec {
   private static final int MAX_MANIFEST_BYTES = 0xFFFF;
@@ -39,7 +40,10 @@ public final class PekkoCommandCodec implements CommandCodec {
   private final boolean isRelease030;
   private final ManifestCache manifests = new ManifestCache();
 
-  /** The parts of a payload that is not empty, for a reader without an actor system. */
+  /**
+   * The fields of a non-empty payload. Code that has no actor system, such as the command-line
+   * tool, can use this record to inspect a payload without deserializing it.
+   */
   public record Parts(int serializerId, String manifest, byte[] bytes) {
     public static Parts of(Bytes payload) {
       return of(payload, manifest -> new String(manifest, StandardCharsets.UTF_8));
@@ -100,13 +104,21 @@ public final class PekkoCommandCodec implements CommandCodec {
         });
   }
 
-  /** Whether the value has one of the library's own types, whose serializers tests cover. */
+  /**
+   * Returns true if the value has one of the library's own types. The library's tests cover the
+   * serializers of these types, so a caller does not need to check that the value can be
+   * serialized.
+   */
   public boolean isOwnType(Object value) {
     return deserializer.declaredResults().serializer().hasBinding(value)
         && serialization.findSerializerFor(value) instanceof ManifestSerializer;
   }
 
-  /** Whether a result is an enum constant or a boxed primitive that can be serialized. */
+  /**
+   * Returns true if {@code result} is an enum constant or a boxed primitive that can be serialized,
+   * either because a serializer is bound to its class or because {@code request} declares that
+   * class as its result type.
+   */
   public boolean isSerializableConstant(Object result, Class<?> request) {
     var type = result instanceof Enum<?> it ? it.getDeclaringClass() : result.getClass();
     if (!type.isEnum() && ClassUtil.primitiveType(type) == null) {
@@ -117,7 +129,12 @@ public final class PekkoCommandCodec implements CommandCodec {
         () -> results.serializer().hasBinding(result) || results.declares(request, type));
   }
 
-  /** Serializers need the transport information to write and read an ActorRef. */
+  /**
+   * Serializes a value with Pekko's transport information set, which serializers need in order to
+   * write and read an {@code ActorRef}.
+   *
+   * @param mustReadBack whether to check that the serialized bytes can be deserialized
+   */
   private Encoded encode(Object value, boolean mustReadBack) {
     return ApplicationCode.call(
         () ->

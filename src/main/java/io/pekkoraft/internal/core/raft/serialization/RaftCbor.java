@@ -38,19 +38,24 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The Jackson configuration for Pekko Raft's own records. Fields are stored by name. A reader
- * ignores unknown fields, but rejects a record that lacks a known field.
+ * The Jackson CBOR configuration for the Java records that Pekko Raft itself stores on disk or
+ * sends between nodes. Fields are stored by name. A reader ignores unknown fields, but rejects a
+ * record in which a known field is missing.
  *
- * <p>Therefore, never add a field to an existing record. Add a new record instead, and keep the old
- * one readable. The new record needs its own manifest in {@link RaftSerializer} or, for a client
- * message, its own name in {@code ClientMessageFormat}.
+ * <p>Therefore, never add a field to an existing record, because data written by an earlier version
+ * would become unreadable. Add a new record instead, and keep the old record readable. The new
+ * record needs its own manifest in {@link RaftSerializer} or, for a client message, its own name in
+ * {@code ClientMessageFormat}.
  */
 public final class RaftCbor {
   private static final ObjectMapper RECORDS = recordMapper();
 
   private RaftCbor() {}
 
-  /** Creates a mapper. The caller may change its configuration. */
+  /**
+   * Creates a new mapper for the library's own records. The caller may change the mapper's
+   * configuration.
+   */
   public static ObjectMapper mapper() {
     return CborFormat.strictMapper()
         .addModule(new Jdk8Module())
@@ -66,7 +71,11 @@ public final class RaftCbor {
         .build();
   }
 
-  /** Like {@link #mapper}, for records of which exactly the components are stored. */
+  /**
+   * Creates a mapper like {@link #mapper}, which stores only the components of a record and does
+   * not treat methods such as {@code isEmpty()} as fields. This mapper also supports {@code
+   * java.time} values, and rejects null elements in lists.
+   */
   public static ObjectMapper recordMapper() {
     var mapper =
         mapper()
@@ -77,7 +86,10 @@ public final class RaftCbor {
     return mapper;
   }
 
-  /** Writes a record. The bytes do not name its type, so the reader must know it. */
+  /**
+   * Serializes a record. The bytes do not identify the record's type, so the reader must specify
+   * that type.
+   */
   public static byte[] write(Object value) {
     try {
       return RECORDS.writeValueAsBytes(value);
@@ -87,14 +99,18 @@ public final class RaftCbor {
   }
 
   /**
-   * @throws IllegalArgumentException if the bytes are no value of this type
+   * Deserializes a record of the given type.
+   *
+   * @throws IllegalArgumentException if the bytes are not a valid value of {@code type}
    */
   public static <T> T read(Bytes bytes, Class<T> type) {
     return read(RECORDS.readerFor(type), bytes);
   }
 
   /**
-   * @throws IllegalArgumentException if the bytes are no value of the reader's type
+   * Deserializes a record with the given Jackson reader.
+   *
+   * @throws IllegalArgumentException if the bytes are not a valid value of the reader's type
    */
   public static <T> T read(ObjectReader reader, Bytes bytes) {
     try {
@@ -136,8 +152,8 @@ public final class RaftCbor {
   }
 
   /**
-   * Writes {@code Bytes} and configurations as CBOR byte strings. Configurations have the same
-   * binary format as in log entries.
+   * A Jackson module that serializes {@code Bytes} and Raft membership configurations as CBOR byte
+   * strings. A configuration has the same binary format as in a log entry.
    */
   static final class BinaryValues extends SimpleModule {
     BinaryValues() {

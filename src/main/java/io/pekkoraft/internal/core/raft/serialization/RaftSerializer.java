@@ -16,12 +16,14 @@ import java.util.Map;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * Serializes peer messages and peer events as CBOR. The manifests below are stored on disk and sent
- * between nodes, so they must never change. A changed record gets a new manifest, and the old one
- * must remain readable (see {@link RaftCbor}).
+ * The Pekko serializer for the messages that Raft peers exchange ({@link PeerMessage}) and for the
+ * events that a peer writes to its journal ({@link PeerEvent}). Both are serialized as CBOR. The
+ * manifests in this class are stored on disk and sent between nodes, so they must never change. A
+ * changed record needs a new manifest, and the old manifest must remain readable (see {@link
+ * RaftCbor}).
  *
  * <p>{@link EntriesAppended}, by far the most frequent and largest event, has its own binary
- * format, from which the entries can be read without copying them. All numbers are big endian:
+ * format, from which the log entries can be read without copying them. All numbers are big-endian:
  *
  * <pre>
  *   index of the first entry (8 bytes)   number of entries (4 bytes)   entries ({@link EntryBatch})
@@ -71,14 +73,17 @@ public final class RaftSerializer extends ManifestSerializer {
 
   private static final Map<Class<?>, String> MANIFESTS = inverse(TYPES);
 
-  /** Shared by all actor systems, because a mapper caches its analysis of each record type. */
+  /**
+   * The CBOR mapper. All actor systems share one instance, because a mapper caches its analysis of
+   * each record type.
+   */
   private static final ObjectMapper CBOR = RaftCbor.mapper();
 
   public RaftSerializer(ExtendedActorSystem system) {
     super(system, MANIFESTS);
   }
 
-  /** The class for a manifest; null if it is unknown. */
+  /** Returns the class that a manifest identifies, or null if the manifest is unknown. */
   public static Class<?> typeOf(String manifest) {
     return TYPES.get(manifest);
   }
@@ -117,9 +122,10 @@ public final class RaftSerializer extends ManifestSerializer {
   }
 
   /**
-   * Reads an object of the class {@code type}.
+   * Deserializes a peer message or peer event of the class {@code type}. This method needs no actor
+   * system.
    *
-   * @throws IOException if the bytes are malformed; some malformed input causes a {@link
+   * @throws IOException if the bytes are malformed. Some malformed input causes a {@link
    *     RuntimeException} instead
    */
   public static Object read(byte[] bytes, Class<?> type) throws IOException {

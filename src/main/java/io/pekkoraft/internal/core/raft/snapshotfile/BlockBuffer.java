@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A reusable buffer for one block of a snapshot file: a checksum, followed by the content. See
- * {@link SnapshotFileFormat}.
+ * A reusable buffer for one block of a snapshot file. A block consists of a checksum followed by up
+ * to 64 KiB of the snapshot's content. See {@link SnapshotFileFormat} for the layout of the file.
  */
 final class BlockBuffer {
   private final byte[] bytes =
@@ -14,12 +14,15 @@ final class BlockBuffer {
   private final byte[] numberBytes = new byte[Long.BYTES];
   private int size;
 
-  /** The underlying array. The content starts at {@link SnapshotFileFormat#CRC_BYTES}. */
+  /**
+   * Returns the underlying array, in which the content starts at the index {@link
+   * SnapshotFileFormat#CRC_BYTES}.
+   */
   byte[] array() {
     return bytes;
   }
 
-  /** The size of the content in bytes, without the checksum. */
+  /** Returns the size of the block's content in bytes, excluding the checksum. */
   int size() {
     return size;
   }
@@ -46,9 +49,11 @@ final class BlockBuffer {
   }
 
   /**
-   * Reads the block with the given number and size.
+   * Reads a block from a file into this buffer, and verifies the block's checksum.
    *
-   * @return whether the block is complete and its checksum is correct
+   * @param blockNumber the number of the block in the file, which the checksum covers
+   * @param blockSize the expected size of the block's content, in bytes
+   * @return true if the block is complete and its checksum is correct
    */
   boolean readFrom(FileAccess.Handle handle, long fileOffset, long blockNumber, int blockSize)
       throws IOException {

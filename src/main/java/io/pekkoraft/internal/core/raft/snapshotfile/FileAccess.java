@@ -14,33 +14,35 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * The file operations of a snapshot storage. Tests replace them to simulate a crash between any two
- * operations.
+ * The file operations that {@link FileSnapshotStorage} uses. Tests supply their own implementation
+ * to simulate a crash between any two operations.
  */
 interface FileAccess {
-  /** Opens a file for writing and reading, and deletes its previous content. */
+  /** Creates a file, or truncates an existing file, and opens it for reading and writing. */
   Handle create(Path file) throws IOException;
 
-  /** Opens a file for writing and reading, and keeps its content. */
+  /** Opens an existing file for reading and writing, and keeps its content. */
   Handle reopen(Path file) throws IOException;
 
   /** Opens a file for reading only. */
   Handle read(Path file) throws IOException;
 
-  /** Renames a file atomically, and replaces an existing file of that name. */
+  /** Renames a file atomically, replacing any existing file at {@code to}. */
   void rename(Path from, Path to) throws IOException;
 
   void delete(Path file) throws IOException;
 
-  /** Makes new and changed file names durable. */
+  /** Syncs a directory, which makes the creation and renaming of its files durable. */
   void syncDirectory(Path directory) throws IOException;
 
   /** An open file. */
   interface Handle extends AutoCloseable {
-    /** Writes all remaining bytes. */
+    /** Writes all remaining bytes of the buffer to the file, starting at {@code fileOffset}. */
     void write(ByteBuffer bytes, long fileOffset) throws IOException;
 
-    /** Reads until {@code bytes} is full or the file ends. */
+    /**
+     * Reads from {@code fileOffset} until {@code bytes} is full or the end of the file is reached.
+     */
     void read(ByteBuffer bytes, long fileOffset) throws IOException;
 
     long size() throws IOException;
@@ -48,8 +50,8 @@ interface FileAccess {
     void truncate(long size) throws IOException;
 
     /**
-     * Makes the content durable. Do not retry after a failure: the operating system may have
-     * dropped the data, and a second sync could still succeed.
+     * Makes the file's content durable. Do not retry a failed sync: the operating system may have
+     * dropped the data, and may nevertheless report a second sync as successful.
      */
     void sync() throws IOException;
 
@@ -57,7 +59,7 @@ interface FileAccess {
     void close() throws IOException;
   }
 
-  /** Accesses the files of the operating system. */
+  /** The production implementation, which accesses the real file system. */
   static final class OperatingSystemFiles implements FileAccess {
     @Override
     public Handle create(Path file) throws IOException {

@@ -19,7 +19,15 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** Stores the snapshots of one peer as files in a directory. */
+/**
+ * A {@link SnapshotStorage} that keeps the snapshots of one Raft peer as files in a directory, one
+ * file for each snapshot. A snapshot is written or received under a temporary name, and is renamed
+ * when it is committed, so a crash cannot leave an incomplete snapshot under a final name. The
+ * storage locks the directory while it is open.
+ *
+ * <p>{@link SnapshotFileNames} defines the names of the files, and {@link SnapshotFileFormat}
+ * defines their content.
+ */
 public final class FileSnapshotStorage implements SnapshotStorage {
   private final FileAccess files;
   private final Path directory;
@@ -41,12 +49,12 @@ public final class FileSnapshotStorage implements SnapshotStorage {
   }
 
   /**
-   * Opens and locks the directory, and creates it if necessary. Deletes incomplete snapshots of the
-   * peer's own state, because they cannot be resumed.
+   * Opens and locks a snapshot directory, creating it if necessary. Deletes incomplete snapshots of
+   * the peer's own state, because writing such a snapshot cannot be resumed.
    *
-   * @param syncBytes the number of bytes after which a file is synced
-   * @param pause how to pause after every {@code syncBytes} bytes while a snapshot of the peer's
-   *     own state is written
+   * @param syncBytes the number of bytes to write to a snapshot file between two syncs
+   * @param pause determines the pause after every {@code syncBytes} bytes while a snapshot of the
+   *     peer's own state is written
    * @throws SnapshotException if another storage uses the directory, or the directory cannot be
    *     read or written
    */
@@ -103,8 +111,8 @@ public final class FileSnapshotStorage implements SnapshotStorage {
   }
 
   /**
-   * Whether the file exists and has the header for {@code meta}. The file name is not enough,
-   * because it contains only the position and the checksum.
+   * Returns true if the file exists and its header matches {@code meta}. Comparing the file name is
+   * not enough, because the name contains only the snapshot's log position and checksum.
    */
   private boolean hasHeader(Path file, SnapshotMeta meta) throws IOException {
     if (!Files.exists(file)) {
@@ -155,9 +163,10 @@ public final class FileSnapshotStorage implements SnapshotStorage {
   }
 
   /**
-   * Deletes the directory of a storage that is no longer in use, if it exists.
+   * Deletes a snapshot directory and all its files, if the directory exists. No open storage may be
+   * using the directory.
    *
-   * @throws UncheckedIOException if a file can't be deleted
+   * @throws UncheckedIOException if a file cannot be deleted
    */
   public static void delete(Path directory) {
     try {

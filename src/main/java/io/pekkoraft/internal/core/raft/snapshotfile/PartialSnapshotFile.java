@@ -8,9 +8,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A snapshot file that is not complete yet. After a failed write or sync of its content, the file
- * is deleted, because the operating system may have dropped the data and may still report the next
- * sync as successful.
+ * A snapshot file that is still being written under a temporary name, either from the peer's own
+ * state ({@link SnapshotFileWriter}) or from a leader's chunks ({@link SnapshotFileReceiver}). This
+ * class splits the content into checksummed blocks, syncs the file at regular intervals, and gives
+ * the file its final name in {@link #commitAs}.
+ *
+ * <p>If a write or a sync fails, the file is deleted, because the operating system may have dropped
+ * the data and may nevertheless report the next sync as successful.
  */
 final class PartialSnapshotFile {
   private final FileAccess files;
@@ -42,7 +46,10 @@ final class PartialSnapshotFile {
     }
   }
 
-  /** Reopens a partly received snapshot, and truncates the file at the first invalid block. */
+  /**
+   * Reopens a partially received snapshot so that its transfer can continue. Verifies the existing
+   * blocks, and truncates the file at the first invalid block.
+   */
   static PartialSnapshotFile resume(
       FileAccess files, Path file, SnapshotMeta meta, long syncBytes) {
     FileAccess.Handle handle;
@@ -61,11 +68,13 @@ final class PartialSnapshotFile {
         && readBlock(SnapshotFileFormat.sizeOfBlock(meta, writtenBlocks))) {
       checksum.add(block.array(), SnapshotFileFormat.CRC_BYTES, block.size());
       if (!block.isFull()) {
-        // The last block of the snapshot is smaller. It stays in memory until commitAs writes it.
+        // Only the last block of a snapshot can be shorter than a full block. Keep it in memory
+        // until commitAs writes it.
         break;
       }
-      // After a failed sync, the operating system may return data that is not on disk, and the next
-      // sync stores only data that was written after the failure. So the block is written again.
+      // Write the block again, although it was read successfully. After a failed sync, the
+      // operating system may return cached data that is not on disk, and the next sync stores only
+      // the data that was written after the failure.
       writeBlock();
       writtenBlocks++;
       block.clear();
@@ -86,7 +95,10 @@ final class PartialSnapshotFile {
     return valid;
   }
 
-  /** The size of the content in bytes. */
+  /**
+   * Returns the number of bytes of snapshot content appended so far, including the bytes that are
+   * still buffered in memory.
+   */
   long length() {
     return writtenBlocks * SnapshotFileFormat.BLOCK_BYTES + block.size();
   }
@@ -96,7 +108,8 @@ final class PartialSnapshotFile {
   }
 
   /**
-   * Appends content. Callers may pass a few bytes at a time, so this method allocates no memory.
+   * Appends bytes to the snapshot's content. This method avoids allocating memory for each call,
+   * because callers may pass only a few bytes at a time.
    */
   void append(byte[] array, int offset, int size) {
     requireOpen();
@@ -120,7 +133,8 @@ final class PartialSnapshotFile {
         handle, SnapshotFileFormat.blockOffset(configuration, writtenBlocks), writtenBlocks);
     unsyncedBytes += block.size();
     if (unsyncedBytes >= syncBytes) {
-      // Sync regularly: one large sync at the end would delay the journal's syncs on the same disk.
+      // Sync at regular intervals, because one large sync at the end would delay the journal's
+      // syncs on the same disk.
       handle.sync();
       unsyncedBytes = 0;
     }
@@ -131,8 +145,8 @@ final class PartialSnapshotFile {
   }
 
   /**
-   * Completes the file, syncs it and renames it. When this method returns, the content and the new
-   * name are durable.
+   * Writes the last block and the header, syncs the file, and renames it to {@code target}. When
+   * this method returns, the content and the new name are durable.
    */
   void commitAs(Path target, SnapshotMeta meta) {
     runOrDiscard(
@@ -149,28 +163,28 @@ final class PartialSnapshotFile {
     open = false;
   }
 
-  /** Closes the file and keeps it. */
+  /** Closes the file without deleting it, so that a transfer can be resumed later. */
   void close() {
     if (open) {
       open = false;
       try {
         handle.close();
       } catch (IOException ignored) {
-        // Lost content does no harm: the file is either deleted, or its blocks are verified when
-        // the transfer is resumed.
+        // Ignore the failure, because lost content does no harm: either the file is deleted, or its
+        // blocks are verified when the transfer is resumed.
       }
     }
   }
 
-  /** Closes and deletes the file. */
+  /** Closes and deletes the file. Does nothing if the file has already been committed or closed. */
   void discard() {
     if (open) {
       close();
       try {
         files.delete(file);
       } catch (IOException ignored) {
-        // The storage deletes or reuses a leftover file when it is next opened, or when it next
-        // receives a snapshot.
+        // Ignore the failure, because the storage deletes or reuses a leftover file when the
+        // storage is next opened or next receives a snapshot.
       }
     }
   }

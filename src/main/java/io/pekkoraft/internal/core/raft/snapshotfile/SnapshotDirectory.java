@@ -11,19 +11,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Inspects the snapshot directory of a peer that is not running, without changing it. */
+/**
+ * Read-only access to the snapshot directory of a Raft peer. Unlike {@link FileSnapshotStorage},
+ * this class neither locks nor changes the directory. The command-line tools use it to inspect the
+ * snapshots of a stopped node, and a running node uses it to verify snapshot files.
+ */
 public final class SnapshotDirectory {
   private SnapshotDirectory() {}
 
   /**
-   * A file in the directory.
+   * A file in a snapshot directory.
    *
-   * @param id the id of the snapshot, if the file name contains it
-   * @param bytes the size of the file
+   * @param isCommitted true if the file's name is that of a complete snapshot
+   * @param id the id of the snapshot, or empty if the file name does not contain an id
+   * @param bytes the size of the file, in bytes
    */
   public record Item(Path file, boolean isCommitted, Optional<SnapshotId> id, long bytes) {}
 
-  /** The files in the directory, sorted by name; empty if the directory does not exist. */
+  /**
+   * Returns the files in a snapshot directory, sorted by name. The list is empty if the directory
+   * does not exist.
+   */
   public static List<Item> list(Path directory) throws IOException {
     var items = new ArrayList<Item>();
     if (Files.isDirectory(directory)) {
@@ -41,16 +49,16 @@ public final class SnapshotDirectory {
     return items;
   }
 
-  /** Opens a committed snapshot. */
+  /** Opens a committed (complete) snapshot for reading. */
   public static SnapshotStorage.OpenSnapshot open(Path directory, SnapshotId id) {
     return SnapshotFileReader.open(new OperatingSystemFiles(), directory, id);
   }
 
   /**
-   * Reads a snapshot completely to verify it.
+   * Reads a whole snapshot to verify its checksums, and returns the snapshot's metadata.
    *
    * @throws io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException if the snapshot is
-   *     damaged or can't be read
+   *     missing, is corrupt or cannot be read
    */
   public static SnapshotMeta check(Path directory, SnapshotId id) {
     try (var reading = SnapshotFileReader.open(new OperatingSystemFiles(), directory, id)) {

@@ -14,9 +14,12 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * The format of a snapshot file. All numbers are big-endian, and all bytes are covered by a
- * checksum. Below, {@code term:8} is a field of 8 bytes, and {@code block*} is any number of
- * blocks.
+ * The on-disk format of a snapshot file. A file consists of a header with the snapshot's metadata,
+ * followed by the content in blocks. Each block has its own checksum, so that any part of the
+ * content can be verified without reading the whole file.
+ *
+ * <p>All numbers are big-endian, and all bytes are covered by a checksum. In the following grammar,
+ * {@code term:8} is a field of 8 bytes, and {@code block*} is any number of blocks.
  *
  * <pre>
  *   file    := header block*
@@ -26,8 +29,9 @@ import java.util.Arrays;
  *                                            the crc covers the block's number and its content
  * </pre>
  *
- * <p>The header determines the size of the file. In a snapshot of the peer's own state, the header
- * is written last, because the length and the checksum of the content are known only then.
+ * <p>The fields {@code length} and {@code checksum} describe the whole content, so the header
+ * determines the size of the file. When a peer writes a snapshot of its own state, it writes the
+ * header last, because these two values are not known earlier.
  */
 final class SnapshotFileFormat {
   static final int BLOCK_BYTES = 64 * 1024;
@@ -35,7 +39,7 @@ final class SnapshotFileFormat {
   private static final byte[] MAGIC = "PKRAFTSN".getBytes(StandardCharsets.US_ASCII);
   static final byte VERSION = 1;
 
-  /** The size of the header before the configuration. */
+  /** The size in bytes of the header fields that precede the variable-length configuration. */
   private static final int FIXED_HEADER_BYTES =
       MAGIC.length + Byte.BYTES + 3 * Long.BYTES + 2 * Integer.BYTES;
 
@@ -47,7 +51,7 @@ final class SnapshotFileFormat {
     return FIXED_HEADER_BYTES + configuration.size() + CRC_BYTES;
   }
 
-  /** The offset in the file of the block with the given number, counted from 0. */
+  /** Returns the file offset of the block with the given number. Blocks are numbered from 0. */
   static long blockOffset(Bytes configuration, long block) {
     return headerSize(configuration) + block * (CRC_BYTES + BLOCK_BYTES);
   }
@@ -56,7 +60,10 @@ final class SnapshotFileFormat {
     return (meta.length() + BLOCK_BYTES - 1) / BLOCK_BYTES;
   }
 
-  /** The size in bytes of the content in the block with the given number, counted from 0. */
+  /**
+   * Returns the number of content bytes in the block with the given number. Blocks are numbered
+   * from 0.
+   */
   static int sizeOfBlock(SnapshotMeta meta, long block) {
     return (int) Math.min(BLOCK_BYTES, meta.length() - block * BLOCK_BYTES);
   }
@@ -88,13 +95,13 @@ final class SnapshotFileFormat {
     return header.putInt(crc(header)).flip();
   }
 
-  /** The checksum of the bytes before the position of {@code buffer}. */
+  /** Returns the checksum of all bytes before the current position of {@code buffer}. */
   private static int crc(ByteBuffer buffer) {
     return Checksum.of(new Bytes(buffer.array(), 0, buffer.position()));
   }
 
   /**
-   * Reads the header of a complete file.
+   * Reads and verifies the header of a complete snapshot file.
    *
    * @throws SnapshotException if the header is invalid, or the size of the file does not match the
    *     header

@@ -10,8 +10,14 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The names of snapshot files. They begin with index and term, so that a directory listing is
- * sorted by index.
+ * Creates and parses the names of snapshot files. A name begins with the snapshot's log index and
+ * term, so that a directory listing is sorted by index. The suffix shows the state of the file:
+ *
+ * <ul>
+ *   <li>{@code INDEX-TERM-CHECKSUM.snapshot} is a committed (complete) snapshot.
+ *   <li>{@code INDEX-TERM-CHECKSUM.receiving} is being received from a leader.
+ *   <li>{@code INDEX-TERM.part} is being written from the peer's own state.
+ * </ul>
  */
 final class SnapshotFileNames {
   private static final String COMMITTED_SUFFIX = ".snapshot";
@@ -52,13 +58,17 @@ final class SnapshotFileNames {
   }
 
   /**
-   * Whether the file is an incomplete snapshot of the peer's own state, which cannot be resumed.
+   * Returns true if the file is an incomplete snapshot of the peer's own state. Writing such a
+   * snapshot cannot be resumed.
    */
   static boolean isWriting(Path file) {
     return name(file).endsWith(WRITING_SUFFIX);
   }
 
-  /** The id of the snapshot; empty if the name contains none. */
+  /**
+   * Returns the snapshot id that the file's name contains, or empty if the name does not contain an
+   * id.
+   */
   static Optional<SnapshotId> id(Path file) {
     var matcher = NAME_WITH_ID.matcher(name(file));
     if (!matcher.matches()) {

@@ -11,8 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Reads a committed snapshot. Each block is verified by its checksum before its content is
- * returned.
+ * Reads a committed (complete) snapshot from its file. The content is stored in blocks (see {@link
+ * SnapshotFileFormat}), and the reader verifies the checksum of each block before it returns any of
+ * the block's content.
  */
 final class SnapshotFileReader implements SnapshotStorage.OpenSnapshot {
   private static final int NO_BLOCK = -1;
@@ -30,7 +31,9 @@ final class SnapshotFileReader implements SnapshotStorage.OpenSnapshot {
   }
 
   /**
-   * @throws SnapshotException if the file is missing, can't be read, or has a wrong header or size
+   * Opens the file of the snapshot {@code id}, and verifies the file's header.
+   *
+   * @throws SnapshotException if the file is missing, cannot be read, or has a wrong header or size
    */
   static SnapshotFileReader open(FileAccess files, Path directory, SnapshotId id) {
     var file = directory.resolve(SnapshotFileNames.committed(id));
@@ -74,7 +77,10 @@ final class SnapshotFileReader implements SnapshotStorage.OpenSnapshot {
     return Bytes.wrap(content);
   }
 
-  /** Reads and verifies the whole content. */
+  /**
+   * Reads the whole content, verifies the checksum of each block and of the content as a whole, and
+   * returns the snapshot's metadata.
+   */
   SnapshotMeta check() {
     var checksum = new Checksum();
     for (var number = 0L; number < SnapshotFileFormat.blockCount(meta); number++) {
@@ -115,7 +121,7 @@ final class SnapshotFileReader implements SnapshotStorage.OpenSnapshot {
     try {
       handle.close();
     } catch (IOException ignored) {
-      // No data can be lost, because the file was only read.
+      // Ignore the failure. No data can be lost, because the file was only read.
     }
   }
 }

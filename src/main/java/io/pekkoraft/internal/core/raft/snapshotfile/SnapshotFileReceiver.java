@@ -7,8 +7,9 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Appends the chunks of a leader's snapshot to a file, and verifies the length and the checksum
- * before the commit.
+ * Writes a snapshot that a follower receives from the leader to a file, chunk by chunk. Before the
+ * file is renamed to its final name, {@link #commit} verifies the length and the checksum of the
+ * content against the leader's metadata.
  */
 record SnapshotFileReceiver(Path path, SnapshotMeta meta, PartialSnapshotFile file)
     implements SnapshotStorage.IncomingSnapshot {

@@ -6,7 +6,11 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import java.nio.file.Path;
 
-/** Writes a snapshot of the peer's own state. Its length and checksum are known only at the end. */
+/**
+ * Writes a snapshot of the peer's own state to a file, with regular pauses that limit the load (see
+ * {@link WriteThrottle}). The snapshot's length and checksum are not known until all content has
+ * been written, so the file's header and final name are set in {@link #commit}.
+ */
 record SnapshotFileWriter(
     Path directory,
     LogPosition position,

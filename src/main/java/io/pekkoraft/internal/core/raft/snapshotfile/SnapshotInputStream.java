@@ -41,7 +41,10 @@ public final class SnapshotInputStream extends InputStream {
     return size;
   }
 
-  /** Refills the buffer if all of it was read. Returns false at the end of the content. */
+  /**
+   * Refills the buffer if all of its bytes have been read. Returns false if the end of the snapshot
+   * has been reached.
+   */
   private boolean fillBuffer() {
     if (bufferOffset == buffer.size()) {
       buffer = snapshot.read(nextOffset, BUFFER_BYTES);

@@ -3,10 +3,14 @@ package io.pekkoraft.internal.core.raft.snapshotfile;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/** Pauses regularly while a large snapshot is written, to limit the load on CPU and disk. */
+/**
+ * Pauses the writing thread at regular intervals while a peer writes a large snapshot of its own
+ * state, to limit the load that the snapshot puts on the CPU and the disk.
+ */
 public final class WriteThrottle {
   /**
-   * The longest pause. It is short, because a stopping peer has to wait until the pause has ended.
+   * The maximum length of a pause, in nanoseconds. The limit is low because a peer that is stopping
+   * has to wait for the current pause to finish.
    */
   private static final long MAX_PAUSE_NANOS = 100_000_000;
 
@@ -22,19 +26,23 @@ public final class WriteThrottle {
   }
 
   /**
-   * Derives the length of a pause from the duration of the work before it. Unlike a limit in bytes
-   * per second, such a pause adapts to the load of CPU and disk.
+   * Determines the length of each pause from the time spent working since the previous pause.
+   * Unlike a fixed limit in bytes per second, such a pause adapts to the load on the CPU and the
+   * disk.
    *
-   * @param factor the length of a pause relative to the duration of the work before it; 0 for no
-   *     pauses
-   * @param clock returns the time in nanoseconds
-   * @param sleep pauses for a number of nanoseconds
+   * @param factor the length of a pause relative to the duration of the preceding work. For
+   *     example, 0.5 pauses for 10 ms after 20 ms of work, and 0 disables the pauses
+   * @param clock returns the current time in nanoseconds
+   * @param sleep pauses the calling thread for the given number of nanoseconds
    */
   public record Pause(double factor, LongSupplier clock, LongConsumer sleep) {
     public static final Pause NONE = new Pause(0, () -> 0, nanos -> {});
   }
 
-  /** Counts written bytes, and pauses when enough have been written since the last pause. */
+  /**
+   * Counts written bytes, and pauses the calling thread once {@code bytesBetweenPauses} bytes have
+   * been written since the last pause.
+   */
   void afterWrite(int bytes) {
     bytesSincePause += bytes;
     if (bytesSincePause < bytesBetweenPauses) {

@@ -1,5 +1,6 @@
 /**
- * Stores snapshots as files (§7). A file gets its final name when it is complete and synced, and
- * does not change afterwards.
+ * Stores the snapshots of a Raft peer as files (§7), one file for each snapshot. A snapshot is
+ * written under a temporary name, and is renamed to its final name once it is complete and synced
+ * to disk. The file does not change afterward.
  */
 package io.pekkoraft.internal.core.raft.snapshotfile;

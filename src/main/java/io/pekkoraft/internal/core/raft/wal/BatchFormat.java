@@ -5,16 +5,20 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The format of a batch in a segment of the journal. A batch is a list of records that is written
- * completely or not at all. It begins at a multiple of 8 bytes. Below, {@code position:8} is a
- * field of 8 bytes.
+ * The on-disk format of a batch in a segment file of the embedded journal's write-ahead log. A
+ * batch is a list of records ({@link RecordFormat}) that are written with one sync and covered by
+ * one checksum, so that after a crash either all of the records are valid or none is. A batch
+ * begins at a multiple of 8 bytes. In the following layout, {@code position:8} is a field of 8
+ * bytes.
  *
  * <pre>
  * batch  position:8  size of the records:4  crc32c:4  record ...  0 to 7 zeros
  * </pre>
  *
- * The checksum also covers the random number that identifies the journal, so that the data of
- * another journal is not mistaken for a batch.
+ * <p>The {@code position} is the batch's byte offset in the whole log, counted across all segments.
+ * It distinguishes a current batch from old data in a reused file. The checksum also covers the
+ * random number that identifies the journal, so that the data of another journal is not mistaken
+ * for a batch.
  */
 final class BatchFormat {
   static final int HEADER_BYTES = Long.BYTES + 2 * Integer.BYTES;
@@ -25,12 +29,15 @@ final class BatchFormat {
 
   private BatchFormat() {}
 
-  /** The size of a batch whose records take {@code recordBytes} bytes in total. */
+  /**
+   * Returns the size in bytes of a batch whose records have {@code recordBytes} bytes in total,
+   * including the batch's header and padding.
+   */
   static int size(int recordBytes) {
     return HEADER_BYTES + Math.addExact(recordBytes, ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   }
 
-  /** The total size of the records, in bytes. */
+  /** Returns the total size of the records, in bytes. */
   static int recordBytes(List<LogRecord> records) {
     int bytes = 0;
     for (LogRecord record : records) {
@@ -57,7 +64,10 @@ final class BatchFormat {
         .flip();
   }
 
-  /** Whether a valid batch begins at {@code offset} of a segment's content. */
+  /**
+   * Returns true if a valid batch begins at {@code offset} in a segment's content. A batch is valid
+   * if it has the expected position, fits into the content, and has a correct checksum.
+   */
   static boolean isBatch(WalSegment segment, ByteBuffer content, int offset) {
     if (offset > content.limit() - HEADER_BYTES
         || content.getLong(offset) != segment.start() + offset) {
@@ -72,14 +82,17 @@ final class BatchFormat {
     return (int) crc.getValue() == content.getInt(offset + CHECKSUM_OFFSET);
   }
 
-  /** The size of the records of the batch at {@code offset}. */
+  /**
+   * Returns the total size in bytes of the records in the batch that begins at {@code offset}, as
+   * stored in the batch's header.
+   */
   static int recordBytes(ByteBuffer content, int offset) {
     return content.getInt(offset + SIZE_OFFSET);
   }
 
   /**
-   * Visits the records of the valid batch at {@code offset}, and returns the offset after the
-   * batch.
+   * Passes each record of the batch at {@code offset} to {@code visitor}, and returns the offset
+   * after the batch. The caller must have verified the batch with {@link #isBatch}.
    */
   static int read(WalSegment segment, ByteBuffer content, int offset, Visitor visitor) {
     int recordBytes = recordBytes(content, offset);
@@ -91,7 +104,10 @@ final class BatchFormat {
     return offset + size(recordBytes);
   }
 
-  /** Receives a record and its position in the log. */
+  /**
+   * A callback that receives each record of a batch, together with the record's byte position in
+   * the log.
+   */
   @FunctionalInterface
   interface Visitor {
     void visit(LogRecord record, long position);

@@ -13,11 +13,18 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The journal plugin {@code pekko-raft.local-journal}. It converts between Pekko's {@link
- * PersistentRepr} and {@link WalEvent}, and delegates reads and writes to the {@link Wal}.
+ * The Pekko Persistence journal plugin {@code pekko-raft.local-journal}, which stores events on the
+ * node's local disk without replicating them. Raft peers use it by default, and the application's
+ * own persistent actors can use it too. This class converts between Pekko's {@link PersistentRepr}
+ * and {@link WalEvent}, and delegates reads and writes to the actor system's write-ahead log, the
+ * {@link Wal}.
  */
 final class EmbeddedJournal extends DirectJournal {
-  /** Actors with such persistence ids check {@link WalExtension#lastLoss} themselves. */
+  /**
+   * The prefix of the persistence ids of Raft peers. After the journal has lost acknowledged
+   * writes, other actors cannot recover until an operator accepts the loss. Peers are exempt from
+   * that rule, because they check {@link WalExtension#lastLoss} themselves.
+   */
   private static final String REPLICATED_ID_PREFIX = "raft|";
 
   private final WalExtension extension = WalExtension.get(context().system());
@@ -69,7 +76,8 @@ final class EmbeddedJournal extends DirectJournal {
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-    // Every recovery begins with this call, even one that replays no events.
+    // Check for lost writes here, because every recovery makes this call, even a recovery that
+    // replays no events.
     return extension.use(
         wal -> {
           if (wal.hasUnacceptedLoss() && !persistenceId.startsWith(REPLICATED_ID_PREFIX)) {

@@ -12,9 +12,15 @@ import java.util.TreeSet;
 import java.util.stream.LongStream;
 
 /**
- * Maps the persistence id and sequence number of each event to its byte position in the journal's
- * log. The index is kept in memory, takes at least 12 bytes for each event, and is rebuilt when the
- * log is opened. It also updates each segment's count of the bytes that are still needed.
+ * The in-memory index of the embedded journal, which maps the persistence id and sequence number of
+ * each event to the byte position of its record in the write-ahead log. The events of all actors
+ * are interleaved in that log, so without the index a replay would have to scan all files. The
+ * index uses at least 12 bytes for each event, and is rebuilt when the log is opened.
+ *
+ * <p>The index also maintains each segment file's count of <em>needed</em> bytes, which determines
+ * when the file can be removed. The record of an event is needed until the event is deleted or the
+ * record is copied to a newer segment. The latest deletion record of each persistence id is needed
+ * as well.
  */
 final class EventIndex {
   private static final long NO_POSITION = 0;
@@ -22,20 +28,23 @@ final class EventIndex {
   private final WalSegments segments;
   private final Map<String, Events> byId = new HashMap<>();
 
-  /** The events of one persistence id. */
+  /** The index entries for one persistence id. */
   private static final class Events {
     /** The sequence number of the last event accepted for writing, which may not be on disk yet. */
     private long lastAccepted;
 
-    /** The sequence number of the last deleted event; 0 if there is none. */
+    /** The sequence number of the last deleted event, or 0 if no event has been deleted. */
     private long deletedThrough;
 
-    /** The position of the deletion record for {@link #deletedThrough}. */
+    /** The byte position of the deletion record that set {@link #deletedThrough}. */
     private long deletionPosition = NO_POSITION;
 
     private int deletionSize;
 
-    /** The highest sequence number on disk, even if its event is deleted. */
+    /**
+     * The highest sequence number that has been written to disk, even if that event has since been
+     * deleted.
+     */
     private long highest;
 
     private final EventPositions positions = new EventPositions();
@@ -46,11 +55,13 @@ final class EventIndex {
   }
 
   /**
-   * Accepts events of one persistence id for writing. A new persistence id may start with any
+   * Checks that the events continue the sequence of their persistence id, and reserves their
+   * sequence numbers before the events are written. A new persistence id may start with any
    * sequence number.
    *
-   * @return whether the persistence id is new
-   * @throws WalException.OutOfSequence if their sequence numbers do not continue from the last
+   * @param events one or more events, all with the same persistence id
+   * @return true if the persistence id is new
+   * @throws WalException.OutOfSequence if the sequence numbers do not continue from the last
    *     accepted event
    */
   synchronized boolean accept(List<LogRecord> events) {
@@ -69,9 +80,9 @@ final class EventIndex {
   }
 
   /**
-   * The sequence number of the last event that a deletion through {@code to} removes; 0 if there is
-   * nothing left to delete. The result is limited to the last accepted event, so that the deletion
-   * does not affect events that are written later.
+   * Returns the sequence number of the last event that a deletion up to {@code to} (inclusive)
+   * removes, or 0 if there is nothing left to delete. The result is limited to the last event
+   * accepted for writing, so that the deletion does not affect events that are written later.
    */
   synchronized long lastToDelete(String persistenceId, long to) {
     Events events = eventsOf(persistenceId);
@@ -80,8 +91,8 @@ final class EventIndex {
   }
 
   /**
-   * Indexes the record at {@code position} of the log. If the record is a copy from an older
-   * segment, the original is no longer needed.
+   * Adds the record at the byte position {@code position} to the index. If the record is a copy of
+   * a record in an older segment, the original no longer counts as needed.
    */
   synchronized void put(LogRecord record, long position) {
     Events events = eventsOf(record.persistenceId());
@@ -133,12 +144,13 @@ final class EventIndex {
   }
 
   /**
-   * The needed records of some segments, in the order of the log. Only the thread that calls {@link
-   * #put} may call this method. The search holds no lock, because it visits every event of the
-   * journal.
+   * Returns the locations of the records in the {@code chosen} segments that are still needed, in
+   * log order. The search visits every event of the journal, so it runs without holding the lock.
+   * Therefore, only the thread that calls {@link #put} may call this method.
    */
   List<RecordLocation> neededIn(List<WalSegment> chosen) {
-    // A position lies within one of the segments if an odd number of these bounds precede it.
+    // Sort the start and end positions of the chosen segments into one array. A position is inside
+    // one of these segments if an odd number of the bounds precede it.
     long[] bounds =
         chosen.stream()
             .flatMapToLong(each -> LongStream.of(each.start(), each.end()))
@@ -164,20 +176,28 @@ final class EventIndex {
     return List.copyOf(byId.entrySet());
   }
 
-  /** The highest sequence number on disk, even if its event is deleted; 0 if there is none. */
+  /**
+   * Returns the highest sequence number that has been written to disk for the persistence id, even
+   * if that event has since been deleted, or 0 if no event has been written.
+   */
   synchronized long highestSequenceNr(String persistenceId) {
     Events events = byId.get(persistenceId);
     return events == null ? 0 : events.highest;
   }
 
-  /** The sequence number of the last deleted event; 0 if there is none. */
+  /**
+   * Returns the sequence number of the persistence id's last deleted event, or 0 if no event has
+   * been deleted.
+   */
   synchronized long deletedThrough(String persistenceId) {
     Events events = byId.get(persistenceId);
     return events == null ? 0 : events.deletedThrough;
   }
 
   /**
-   * The first {@code max} of the events {@code from} to {@code to} (inclusive) that the log has.
+   * Returns the locations of up to {@code max} events with sequence numbers from {@code from} to
+   * {@code to} (inclusive), in ascending order. Events that are deleted or missing from the log are
+   * omitted.
    */
   synchronized List<RecordLocation> find(String persistenceId, long from, long to, long max) {
     List<RecordLocation> found = new ArrayList<>();

@@ -5,17 +5,21 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The byte positions and sizes of the records of one persistence id's events. They are kept in
- * short runs of consecutive sequence numbers, so no change copies more than one run. Events may be
- * added in any order and with gaps, as they are found when the log is opened.
+ * Maps the sequence numbers of one persistence id to the byte positions and sizes of the events'
+ * records in the write-ahead log. {@link EventIndex} keeps one instance for each persistence id.
+ *
+ * <p>The entries are stored in <em>runs</em>, which are arrays for up to 256 consecutive sequence
+ * numbers, so no change has to copy more than one run. Events may be added in any order and with
+ * gaps, because the scan that opens the log finds older events after newer events if the older
+ * records have been copied to the end of the log.
  */
 final class EventPositions {
   private static final int MAX_RUN_LENGTH = 256;
 
-  /** The key is the sequence number of the run's first event. */
+  /** The runs of consecutive events, keyed by the sequence number of each run's first event. */
   private final TreeMap<Long, Run> runs = new TreeMap<>();
 
-  /** Receives the place of an event's record. */
+  /** A callback that receives the byte position and the size of an event's record. */
   @FunctionalInterface
   interface Visitor {
     void visit(long sequenceNr, long position, int size);
@@ -46,7 +50,10 @@ final class EventPositions {
     }
   }
 
-  /** Adds an event, or replaces its place. */
+  /**
+   * Stores the byte position and the size of an event's record, replacing any earlier values for
+   * that sequence number.
+   */
   void put(long sequenceNr, long position, int size) {
     var before = runs.floorEntry(sequenceNr);
     long slot = before == null ? MAX_RUN_LENGTH : sequenceNr - before.getKey();
@@ -69,7 +76,8 @@ final class EventPositions {
   }
 
   /**
-   * Visits the first {@code max} of the events {@code from} to {@code to} (inclusive), in order.
+   * Passes up to {@code max} events with sequence numbers from {@code from} to {@code to}
+   * (inclusive) to {@code visitor}, in ascending order.
    */
   void visit(long from, long to, long max, Visitor visitor) {
     long left = max;

@@ -5,11 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads a range of the events of one persistence id. The cost depends on the number of events that
- * are read, not on the number that the id has.
+ * Reads a range of one persistence id's events from the embedded journal's write-ahead log, for
+ * example when an actor recovers. The replay locates the records through the {@link EventIndex}, so
+ * its cost depends on the number of events that are read, not on the total number of events of the
+ * persistence id.
  *
- * <p>A replay does not keep the log from removing segments. If a record is no longer where the
- * index had it, the replay looks it up again.
+ * <p>A running replay does not prevent the log from copying records and removing old segment files.
+ * If a record has moved since the replay looked up its location, the replay looks it up again.
  */
 final class EventReplay implements AutoCloseable {
   private static final int EVENTS_PER_LOOKUP = 256;
@@ -21,14 +23,17 @@ final class EventReplay implements AutoCloseable {
   private long next;
   private long left;
 
-  /** The result of the last lookup, of which the first {@code used} have been read. */
+  /**
+   * The record locations returned by the last index lookup. The first {@code used} of these records
+   * have been read.
+   */
   private List<RecordLocation> locations = List.of();
 
   private int used;
 
   /**
-   * Starts a replay of at most {@code max} of the events {@code from} to {@code to} (inclusive),
-   * without those that are deleted by now.
+   * Starts a replay of at most {@code max} events with sequence numbers from {@code from} to {@code
+   * to} (inclusive). Events that have already been deleted are skipped.
    */
   EventReplay(EventIndex index, String persistenceId, long from, long to, long max) {
     this.index = index;
@@ -43,10 +48,12 @@ final class EventReplay implements AutoCloseable {
   }
 
   /**
-   * Reads the next event. After missing or damaged events, the next call continues behind them.
+   * Reads the next event. If this method throws because of missing or corrupt events, the next call
+   * continues after those events.
    *
-   * @return empty if the event was rejected
-   * @throws WalException if the event is missing or damaged, or was deleted during the replay
+   * @return the event, or empty if the journal rejected the event with this sequence number and
+   *     stored only a marker ({@link LogRecord.Kind#REJECTED})
+   * @throws WalException if the event is missing or corrupt, or was deleted during the replay
    */
   Optional<WalEvent> next() throws IOException {
     LogRecord record = read(next++);

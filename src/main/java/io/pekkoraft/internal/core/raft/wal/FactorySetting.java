@@ -5,7 +5,11 @@ import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
-/** Instantiates the metrics factories that {@code pekko-raft.monitoring.metrics} selects. */
+/**
+ * Creates the factories for the metrics of Raft peers and of the write-ahead log (WAL), as selected
+ * by the setting {@code pekko-raft.monitoring.metrics}. The factories are loaded by class name, so
+ * that Micrometer has to be on the class path only if it is used.
+ */
 public final class FactorySetting {
   private static final String KEY = "pekko-raft.monitoring.metrics";
   private static final String MICROMETER = "micrometer";
@@ -18,7 +22,12 @@ public final class FactorySetting {
 
   private FactorySetting() {}
 
-  /** Whether the peers or the journal record their metrics with Micrometer. */
+  /**
+   * Returns true if the peers or the journal record their metrics with Micrometer. That is the case
+   * if the setting is {@code micrometer}. It is also the case for any other non-empty value, such
+   * as {@code auto}, if {@code pekko-raft.http.port} is not {@code off} and Micrometer's Prometheus
+   * registry is on the class path.
+   */
   public static boolean usesMicrometer(ClassicActorSystemProvider system) {
     var classic = (ExtendedActorSystem) system.classicSystem();
     return setting(system).equals(MICROMETER)
@@ -28,10 +37,12 @@ public final class FactorySetting {
   }
 
   /**
-   * The factory of the peers' metrics; empty if they have none.
+   * Creates the factory for the metrics of Raft peers, or returns empty if these metrics are
+   * disabled.
    *
-   * @throws IllegalArgumentException if the class is not found, does not implement {@code type}, or
-   *     cannot be instantiated with a constructor without parameters
+   * @param type the interface that the factory must implement
+   * @throws IllegalArgumentException if the factory class is not found, does not implement {@code
+   *     type}, or cannot be instantiated with a no-argument constructor
    */
   public static <T> Optional<T> ofPeers(ClassicActorSystemProvider system, Class<T> type) {
     var className =
@@ -42,7 +53,10 @@ public final class FactorySetting {
     return create(system, className, type);
   }
 
-  /** The factory of the WAL's metrics; empty if it has none. */
+  /**
+   * Creates the factory for the metrics of the write-ahead log, or returns empty if these metrics
+   * are disabled.
+   */
   static Optional<WalMetrics.Factory> ofWal(ClassicActorSystemProvider system) {
     var className =
         InternalLimits.ofNode(system.classicSystem().settings().config())

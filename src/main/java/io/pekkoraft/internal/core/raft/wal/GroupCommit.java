@@ -17,28 +17,37 @@ import org.slf4j.LoggerFactory;
 import scala.concurrent.BlockContext;
 
 /**
- * Commits the waiting writes in batches, each with one sync. Writes that arrive during a sync wait
- * for a later batch, so batches grow when the disk is slow.
+ * Queues the writes to the embedded journal's write-ahead log (WAL), and commits them in batches
+ * with one sync for each batch (group commit). Without batching, every write of every actor would
+ * need its own sync. Writes that arrive during a sync wait for a later batch, so batches grow when
+ * the disk is slow.
  *
- * <p>While the disk stalls, writes wait without a timeout: after a timeout, the caller could not
- * know whether its write is on disk. The queue needs no limit, because a persistent actor has only
- * one write in progress.
+ * <p>While the disk is stalled, writes wait without a timeout, because after a timeout the caller
+ * could not know whether its write is on disk. The queue needs no size limit, because a persistent
+ * actor has only one write in progress at a time.
  *
- * <p>After a failed write, no further write is accepted. The state of the disk after a failed sync
- * is unknown, and a later successful sync proves nothing about the earlier bytes. Those bytes have
- * to be read again, which happens when the WAL is reopened.
+ * <p>After an I/O failure, all further writes are rejected. The state of the disk after a failed
+ * sync is unknown, and a later successful sync does not prove that the earlier bytes are durable.
+ * Those bytes have to be read and checked again, which happens when {@link ReopeningWal} reopens
+ * the WAL.
  *
- * <p>Lock order: a commit holds {@link #commitLock} while it takes the monitors of {@link
- * ReopeningWal}, {@link SegmentedLog} and {@link EventIndex}. Queuing a write takes only {@link
+ * <p>Lock order: a commit holds {@link #commitLock} while it acquires the monitors of {@link
+ * ReopeningWal}, {@link SegmentedLog} and {@link EventIndex}. Queuing a write acquires only {@link
  * #lock}, which is never held during I/O.
  */
 final class GroupCommit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
 
-  /** A batch has at most this size, unless a single write is larger. */
+  /**
+   * The maximum size of a batch, in bytes. A single write that is larger is committed in an
+   * oversized batch.
+   */
   private static final long MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
-  /** A write without records. Its future completes after all earlier writes. */
+  /**
+   * A write without records, which {@link #barrier} queues. Its future completes after all earlier
+   * writes have completed.
+   */
   private static final AtomicWrite BARRIER = List::of;
 
   private record PendingWrite(AtomicWrite write, long bytes, CompletableFuture<Void> done) {
@@ -47,7 +56,7 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** The number and size of the writes that are waiting or in progress. */
+  /** The number of writes that are waiting or in progress, and their total size in bytes. */
   record Queued(int writes, long bytes) {
     static final Queued NOTHING = new Queued(0, 0);
   }
@@ -77,6 +86,8 @@ final class GroupCommit implements AutoCloseable {
   private WalException.Failed failure;
 
   /**
+   * Creates a group commit that appends its batches to {@code log}.
+   *
    * @param onFailure called once, when the journal fails
    */
   GroupCommit(
@@ -88,7 +99,9 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /**
-   * @param directory names the journal in errors
+   * Creates a group commit that passes its batches to an arbitrary {@link Log}.
+   *
+   * @param directory the journal's directory, which is used only in error messages
    */
   GroupCommit(
       String directory,
@@ -112,14 +125,16 @@ final class GroupCommit implements AutoCloseable {
     return enqueue(new PendingWrite(write, bytes, new CompletableFuture<>()));
   }
 
-  /** Completes when all writes that were queued before are on disk or have failed. */
+  /**
+   * Returns a future that completes when all previously queued writes are on disk or have failed.
+   */
   CompletableFuture<Void> barrier() {
     return enqueue(new PendingWrite(BARRIER, 0, new CompletableFuture<>()));
   }
 
   /**
-   * The number and size of the writes that are waiting or in progress. Both are 0 after the journal
-   * has failed.
+   * Returns the number and total size of the writes that are waiting or in progress. Both values
+   * are 0 after the journal has failed.
    */
   Queued queued() {
     lock.lock();
@@ -130,12 +145,15 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** The number of batches that were written and synced. */
+  /** Returns the number of batches that have been written and synced. */
   long syncedBatches() {
     return syncedBatches.get();
   }
 
-  /** Refuses new writes, completes those that are waiting, and returns when they are done. */
+  /**
+   * Rejects new writes, commits the writes that are already waiting, and returns when they have
+   * completed.
+   */
   @Override
   public void close() {
     lock.lock();
@@ -144,7 +162,8 @@ final class GroupCommit implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    commitWaiting(); // On this thread, because the executors may already have been shut down.
+    // Commit on this thread, because the executors may already have been shut down.
+    commitWaiting();
   }
 
   private CompletableFuture<Void> enqueue(PendingWrite pendingWrite) {
@@ -172,7 +191,11 @@ final class GroupCommit implements AutoCloseable {
     return pendingWrite.done();
   }
 
-  /** On a slow disk, commits run on {@code slowWriter}: a sync costs more than a thread switch. */
+  /**
+   * Submits a task that commits the waiting writes. While the disk is slow, the task runs on the
+   * dedicated {@code slowWriter} executor instead of the shared {@code writer} dispatcher, because
+   * a sync then costs more than the thread switch.
+   */
   private void schedule() {
     try {
       if (syncSpeed.isSlow() || !canWriterBlock) {
@@ -181,15 +204,17 @@ final class GroupCommit implements AutoCloseable {
         executors.writer().execute(this::commitOnWriter);
       }
     } catch (RejectedExecutionException ended) {
-      // The actor system is terminating. It calls close() last, which commits the waiting writes.
-    } catch (RuntimeException | Error e) { // For example, no thread can be started.
+      // Ignore the rejection: the actor system is terminating, and finally calls close(), which
+      // commits the waiting writes.
+    } catch (RuntimeException | Error e) { // For example, the JVM cannot start another thread.
       fail(e);
     }
   }
 
   /**
-   * Commits on the {@code writer} executor only if its pool can replace a thread that blocks on a
-   * stalled disk. Otherwise this and all later commits run on {@code slowWriter}.
+   * Commits the waiting writes on the current thread of the {@code writer} executor, provided that
+   * its pool can replace a thread that blocks on a stalled disk. Otherwise this commit and all
+   * later commits run on {@code slowWriter}.
    */
   private void commitOnWriter() {
     canWriterBlock = BlockContext.current() != BlockContext.defaultBlockContext();
@@ -211,7 +236,8 @@ final class GroupCommit implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    schedule(); // A new task instead of a loop, so that other tasks of the executor can run.
+    // Schedule a new task instead of looping, so that the executor's other tasks can run.
+    schedule();
   }
 
   private void commitWaiting() {
@@ -224,14 +250,15 @@ final class GroupCommit implements AutoCloseable {
   }
 
   private void commitAllBatches() {
-    // Clears the interrupt flag during the commit, because an interrupt closes a FileChannel.
+    // Clear the interrupt flag for the duration of the commit, because an interrupt closes a
+    // FileChannel.
     boolean interrupted = Thread.interrupted();
     Deque<PendingWrite> pending = takeQueued();
     try {
       while (!pending.isEmpty()) {
         commitNextBatch(pending);
       }
-    } catch (RuntimeException | Error e) { // For example, there is no memory left.
+    } catch (RuntimeException | Error e) { // For example, the JVM is out of memory.
       pending.addAll(currentBatch);
       failAll(pending, new WalException.Failed(directory, e));
     }
@@ -240,12 +267,18 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Fails the journal because of an error outside of a write. */
+  /**
+   * Puts the journal into the failed state because of an error that did not occur in a write, such
+   * as an error in periodic maintenance. All queued and later writes fail.
+   */
   void fail(Throwable cause) {
     failAll(new ArrayDeque<>(), new WalException.Failed(directory, cause));
   }
 
-  /** Fails {@code pending} and the writes in the queue, so that none waits forever. */
+  /**
+   * Records the failure, and fails the writes in {@code pending} and in the queue, so that no write
+   * waits forever.
+   */
   private void failAll(Deque<PendingWrite> pending, WalException.Failed newFailure) {
     WalException.Failed earlierFailure;
     lock.lock();
@@ -279,8 +312,8 @@ final class GroupCommit implements AutoCloseable {
    */
   private void commitNextBatch(Deque<PendingWrite> pending) {
     currentBatch = new ArrayList<>();
-    // Like Scala's `blocking`: lets the pool start another thread while this one waits for the
-    // disk.
+    // blockOn is the equivalent of Scala's `blocking`: it lets the pool start another thread while
+    // this thread waits for the disk.
     WalException.Failed batchFailure =
         BlockContext.current().blockOn(() -> tryWrite(pending), null);
     if (batchFailure != null) {
@@ -298,8 +331,8 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /**
-   * Writes one batch. Returns the failure if this batch or an earlier one has failed; otherwise
-   * null.
+   * Writes one batch from {@code pending}, unless the journal has already failed. Returns null on
+   * success, or else the failure of this batch or of an earlier operation.
    */
   private WalException.Failed tryWrite(Deque<PendingWrite> pending) {
     WalException.Failed batchFailure = failure();
@@ -346,8 +379,8 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /**
-   * Records a measurement. If the application's metrics throw, they are turned off and the write
-   * continues.
+   * Records a measurement. If the metrics implementation throws an exception, this method disables
+   * the metrics, and the write is not affected.
    */
   private void measure(Consumer<WalMetrics> measurement) {
     try {
@@ -404,20 +437,23 @@ final class GroupCommit implements AutoCloseable {
     onFailure.accept(newFailure);
   }
 
-  /** The destination of the batches; see {@link SegmentedLog#append}. */
+  /**
+   * The destination of the batches, which appends the records and returns when they are on disk. In
+   * production, this is {@link SegmentedLog#append}.
+   */
   @FunctionalInterface
   interface Log {
     void append(List<LogRecord> records) throws IOException;
   }
 
-  /** Records that are written completely or not at all. */
+  /** A queued write, whose records are written either completely or not at all. */
   @FunctionalInterface
   interface AtomicWrite {
     /**
-     * Returns the records; none if there is nothing to write. Called on the thread that commits,
-     * after all earlier writes were accepted.
+     * Returns the records to write, or an empty list if there is nothing to write. This method is
+     * called on the committing thread, after it has been called for all earlier writes.
      *
-     * @throws WalException if the write is refused. Other writes are not affected
+     * @throws WalException to reject this write. Other writes are not affected
      */
     List<LogRecord> records();
   }

@@ -3,11 +3,12 @@ package io.pekkoraft.internal.core.raft.wal;
 import java.nio.ByteBuffer;
 
 /**
- * A record in the journal's log: an event, the marker for a rejected event, or a deletion.
+ * A record in the embedded journal's write-ahead log: an event, a marker for a rejected event, or a
+ * deletion.
  *
- * @param sequenceNr the sequence number of the event; for a deletion, that of the last deleted
- *     event
- * @param bytes the whole record in the format of {@link RecordFormat}
+ * @param sequenceNr the sequence number of the event. For a deletion, it is the sequence number of
+ *     the last deleted event
+ * @param bytes the whole encoded record, in the format that {@link RecordFormat} defines
  */
 record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer bytes) {
   /**
@@ -17,13 +18,15 @@ record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer by
     EVENT,
 
     /**
-     * Takes the place of an event that was rejected because it could not be serialized. The
-     * persistent actor has already used the sequence number, so without this marker a replay would
-     * report the event as lost.
+     * A marker that is stored instead of an event that the journal rejected because the event could
+     * not be serialized. The persistent actor has already used the event's sequence number, so
+     * without this marker a replay would report the event as lost.
      */
     REJECTED,
 
-    /** Deletes all events up to a sequence number. */
+    /**
+     * Deletes all events of the persistence id up to and including the record's sequence number.
+     */
     DELETION
   }
 

@@ -13,15 +13,23 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Reads all segments of a journal's log, compares them with the {@link WalManifest}, and builds the
- * {@link EventIndex}. Changes no file. Invalid bytes mean one of three things:
+ * Reads all segment files of the embedded journal's write-ahead log, checks them against the {@link
+ * WalManifest}, and builds the {@link EventIndex}. The scan runs whenever a journal is opened, and
+ * does not change any file.
+ *
+ * <p>The manifest lists the segments, and records for each segment an end position up to which its
+ * batches of records are known to be on disk. The scan uses this <em>recorded end</em> to classify
+ * invalid bytes:
  *
  * <ul>
- *   <li>An <em>interrupted write</em>, or old data of a recycled file: they lie after the recorded
- *       end of the newest segment, and no valid batch follows. They are ignored.
- *   <li>A <em>lost end</em>: they lie before that recorded end, and no valid batch follows.
- *   <li><em>Damage</em>: they lie in a sealed segment, or a valid batch follows. Each batch is
- *       synced before the next one is written, so a crash can't cause this.
+ *   <li>If the bytes are after the recorded end of the newest segment and no valid batch follows,
+ *       they are an <em>interrupted write</em> or old data in a reused file. They are ignored.
+ *   <li>If the bytes are before the recorded end of the newest segment and no valid batch follows,
+ *       the log has a <em>lost end</em>: its most recent acknowledged writes are missing. The
+ *       journal can still be opened, and records the loss.
+ *   <li>If the bytes are in a sealed segment (any segment except the newest), or a valid batch
+ *       follows them, they are <em>damage</em>, which prevents the journal from opening. A crash
+ *       cannot cause damage, because each batch is synced before the next batch is written.
  * </ul>
  */
 final class LogScan {
@@ -33,7 +41,7 @@ final class LogScan {
   private Optional<String> lostEnd = Optional.empty();
   private ByteBuffer lastBatch = ByteBuffer.allocate(0);
 
-  /** Reused for the content of each segment. */
+  /** The buffer that is reused for the content of each segment. */
   private ByteBuffer buffer = ByteBuffer.allocate(0);
 
   private LogScan(Path directory, Consumer<String> onDamage) {
@@ -42,10 +50,10 @@ final class LogScan {
   }
 
   /**
-   * Reads a log.
+   * Scans the log in {@code directory}.
    *
-   * @param onDamage receives a description of each damaged range or missing file. Unless it throws,
-   *     the scan continues with the next valid batch
+   * @param onDamage receives a description of each corrupt byte range or missing file. Unless the
+   *     callback throws, the scan continues with the next valid batch
    */
   static LogScan run(Path directory, Consumer<String> onDamage) throws IOException {
     var scan = new LogScan(directory, onDamage);
@@ -58,9 +66,10 @@ final class LogScan {
   }
 
   /**
-   * Reads a log that is intact, except that it may have {@linkplain #lostEnd lost its end}.
+   * Scans the log in {@code directory}, and requires the log to be intact. The only defect that is
+   * tolerated is a {@linkplain #lostEnd lost end}, in which the most recent writes are missing.
    *
-   * @throws WalException.Damaged otherwise
+   * @throws WalException.Damaged if the log has any other defect
    */
   static LogScan requireIntact(Path directory) throws IOException {
     return run(
@@ -70,7 +79,10 @@ final class LogScan {
         });
   }
 
-  /** The first damage in a sealed segment that would keep the log from being opened. */
+  /**
+   * Verifies a sealed segment (any segment except the newest). Returns a description of the first
+   * damage that would prevent the log from being opened, or empty if the segment is intact.
+   */
   static Optional<String> damageOf(WalSegment sealed) throws IOException {
     var content = ByteBuffer.allocate(Math.toIntExact(sealed.end() - sealed.start()));
     try (var channel = FileChannel.open(sealed.file())) {
@@ -90,7 +102,10 @@ final class LogScan {
         : Optional.empty();
   }
 
-  /** Whether the directory has a journal, or a part of one. */
+  /**
+   * Returns true if the directory contains a journal or part of a journal, that is, a manifest or
+   * at least one segment file.
+   */
   static boolean isJournal(Path directory) {
     try {
       return Files.isDirectory(directory)
@@ -119,12 +134,17 @@ final class LogScan {
     return directory;
   }
 
-  /** The manifest; that of a new journal if the directory has no valid one. */
+  /**
+   * Returns the manifest that was read, or the manifest for a new journal if the directory has no
+   * valid manifest.
+   */
   WalManifest manifest() {
     return manifest;
   }
 
-  /** The segments; none if the directory has no log. */
+  /**
+   * Returns the segments that were found. The collection is empty if the directory contains no log.
+   */
   WalSegments segments() {
     return segments;
   }
@@ -133,12 +153,18 @@ final class LogScan {
     return index;
   }
 
-  /** A description of the loss, if the log ends before the end that the manifest records. */
+  /**
+   * Returns a description of the loss if the valid data ends before the end that the manifest
+   * records, which means that acknowledged writes are missing. Otherwise returns empty.
+   */
   Optional<String> lostEnd() {
     return lostEnd;
   }
 
-  /** The content of the last batch in the newest segment; empty if it has none. */
+  /**
+   * Returns the bytes of the last batch in the newest segment, or an empty buffer if that segment
+   * has no batches.
+   */
   ByteBuffer lastBatch() {
     return lastBatch;
   }
@@ -171,7 +197,8 @@ final class LogScan {
               ? damaged(file, header.isEmpty() ? 0 : end, recordedBytes)
               : "the file [" + file + "] is missing";
       if (header.isEmpty() && manifest.segments().size() == 1) {
-        // Not just the end is lost: no peer could tell that it has belonged to a group.
+        // Report damage instead of a lost end, because the whole journal is lost. A Raft peer that
+        // recovered from the empty journal could not detect that it had been a member of a group.
         onDamage.accept(loss + ", so the journal has no valid segment");
       } else if (isNewest) {
         lostEnd = Optional.of(loss);
@@ -182,8 +209,9 @@ final class LogScan {
   }
 
   /**
-   * A segment is listed before its first batch is written. So a crash can leave a newer segment
-   * than the manifest lists, but only an empty one.
+   * Checks the segment files that are newer than the newest segment in the manifest. A segment is
+   * added to the manifest before its first batch is written, so a crash can leave one unlisted
+   * segment, but only an empty one. Any other unlisted newer file is reported as damage.
    */
   private void scanNewerThanManifest() throws IOException {
     Path newestListed = SegmentFiles.file(directory, manifest.newest().number());
@@ -208,7 +236,10 @@ final class LogScan {
     }
   }
 
-  /** Indexes the valid batches of a segment, and returns the offset after the last one. */
+  /**
+   * Adds the records of a segment's valid batches to the index, and returns the file offset after
+   * the last valid batch.
+   */
   private int scanBatches(WalSegment segment, ByteBuffer content, boolean keepLastBatch) {
     segments.add(segment);
     int end = WalSegment.HEADER_BYTES;
@@ -224,13 +255,17 @@ final class LogScan {
     }
     segment.extendTo(end);
     if (keepLastBatch && last < end) {
-      int length = Math.min(end, content.limit()) - last; // The file may end within the padding.
+      // The file may end within the batch's padding.
+      int length = Math.min(end, content.limit()) - last;
       lastBatch = ByteBuffer.allocate(end - last).put(content.slice(last, length)).clear();
     }
     return end;
   }
 
-  /** The offset of the next valid batch; -1 if there is none. */
+  /**
+   * Returns the offset of the first valid batch at or after {@code from}, or -1 if there is no such
+   * batch.
+   */
   private static int nextBatch(WalSegment segment, ByteBuffer content, int from) {
     for (int offset = from; offset < content.limit(); offset += BatchFormat.ALIGNMENT) {
       if (BatchFormat.isBatch(segment, content, offset)) {
@@ -240,7 +275,10 @@ final class LogScan {
     return -1;
   }
 
-  /** The beginning of a file, in a buffer that the next call overwrites; empty if it is missing. */
+  /**
+   * Reads up to {@code maxBytes} bytes from the beginning of a file into a buffer that the next
+   * call overwrites. Returns an empty buffer if the file is missing.
+   */
   private ByteBuffer content(Path file, long maxBytes) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {
       int size = Math.toIntExact(channel.size());

@@ -9,7 +9,10 @@ import org.apache.pekko.serialization.Serializers;
 import scala.Option;
 import scala.jdk.javaapi.OptionConverters;
 
-/** Serializes and deserializes events and their metadata with Pekko Serialization. */
+/**
+ * Serializes and deserializes the events of the embedded journal, and their metadata, with Pekko
+ * Serialization.
+ */
 final class PayloadSerializer {
   private final Serialization serialization;
 

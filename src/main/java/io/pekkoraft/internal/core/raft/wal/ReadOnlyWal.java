@@ -10,15 +10,21 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * Reads the events in a journal directory that no actor system has open, without changing any file.
- * Damaged data is reported and skipped, so that the remaining events can still be read. Only the
- * executable jar has this class.
+ * Read-only access to the directory of an embedded journal that no actor system has open. The
+ * command-line tools use this class to inspect and verify the journal of a stopped node. It does
+ * not change any file. Corrupt data is reported and skipped, so that the remaining events can still
+ * be read.
+ *
+ * <p>This class is included only in the executable jar, not in the library jar.
  */
 public final class ReadOnlyWal implements AutoCloseable {
   private final LogScan scan;
   private final List<String> damages;
 
-  /** Empty if the directory has no lock file. */
+  /**
+   * The lock that prevents a node from opening the directory while it is being read. Empty if the
+   * directory has no lock file.
+   */
   private final Optional<DirectoryLock> lock;
 
   private ReadOnlyWal(LogScan scan, List<String> damages, Optional<DirectoryLock> lock) {
@@ -28,23 +34,26 @@ public final class ReadOnlyWal implements AutoCloseable {
   }
 
   /**
-   * A serialized event.
+   * An event in its serialized form.
    *
-   * @param manifest the type of the event, as its serializer names it
+   * @param manifest the serializer's manifest, which identifies the type of the event
    */
   public record Event(String persistenceId, long sequenceNr, String manifest, byte[] bytes) {}
 
-  /** Receives the events of a persistence id. */
+  /**
+   * Receives the events of one persistence id from {@link ReadOnlyWal#read}, and reports of the
+   * events that cannot be read.
+   */
   public interface Listener {
     /** Called for each event, in the order of the sequence numbers. */
     void event(Event event);
 
-    /** Called for each damaged event and each range of lost events, with a description. */
+    /** Called with a description of each corrupt event and of each range of lost events. */
     void damage(String reason);
   }
 
   /**
-   * Opens a directory, and reads all its files.
+   * Opens a journal directory, and scans all its segment files to index the events.
    *
    * @throws WalException.NotOpened if the directory has no journal or is in use, or if a file
    *     cannot be read
@@ -79,7 +88,7 @@ public final class ReadOnlyWal implements AutoCloseable {
   }
 
   /**
-   * Whether the directory has a journal.
+   * Returns true if the directory contains a journal.
    *
    * @throws WalException.NotOpened if the directory cannot be read
    */
@@ -115,31 +124,39 @@ public final class ReadOnlyWal implements AutoCloseable {
     }
   }
 
-  /** Descriptions of damaged and missing files; does not include a {@link #lostEnd}. */
+  /**
+   * Returns descriptions of the corrupt and missing files. The loss of the most recent writes is
+   * reported by {@link #lostEnd} instead.
+   */
   public List<String> damages() {
     return List.copyOf(damages);
   }
 
   /**
-   * A description of the loss, if acknowledged writes at the end of the log are gone. The next
-   * start of the journal records the loss as a new {@link #lastLoss}; from then on this result is
-   * empty.
+   * Returns a description of the loss if acknowledged writes are missing from the end of the log,
+   * or empty otherwise. When a node next opens the journal, it records the loss as a new {@link
+   * #lastLoss}, and from then on this method returns empty.
    */
   public Optional<String> lostEnd() {
     return scan.lostEnd().map("acknowledged writes at the end of the log are lost: "::concat);
   }
 
-  /** See {@link WalExtension#lastLoss}. */
+  /**
+   * Returns a number that identifies the most recent loss of acknowledged writes that the journal
+   * has recorded, or 0 if it has recorded no loss. See {@link WalExtension#lastLoss}.
+   */
   public long lastLoss() {
     return scan.manifest().lastLoss();
   }
 
-  /** All persistence ids that have or had events. */
+  /**
+   * Returns all persistence ids in the journal, including ids whose events have all been deleted.
+   */
   public SortedSet<String> persistenceIds() {
     return scan.index().persistenceIds();
   }
 
-  /** Passes all events of a persistence id to {@code listener}, except deleted ones. */
+  /** Passes all events of a persistence id that have not been deleted to {@code listener}. */
   public void read(String persistenceId, Listener listener) {
     try (var replay =
         new EventReplay(scan.index(), persistenceId, 1, Long.MAX_VALUE, Long.MAX_VALUE)) {

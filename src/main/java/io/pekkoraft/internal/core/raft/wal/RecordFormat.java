@@ -9,9 +9,13 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * The format of the records in the journal's log. Below, {@code kind:1} is a field of 1 byte,
- * {@code writer:text} is a field in the format {@code text}, and {@code 0:1} is the value 0 in one
- * byte.
+ * The on-disk format of the records in the embedded journal's write-ahead log. A record is an
+ * event, a marker for a rejected event, or a deletion (see {@link LogRecord}). Records are written
+ * in batches (see {@link BatchFormat}), but each record has its own checksum, so that a replay can
+ * verify it without reading the whole batch.
+ *
+ * <p>In the following layout, {@code kind:1} is a field of 1 byte, {@code writer:text} is a field
+ * in the format {@code text}, and {@code 0:1} is the value 0 in one byte.
  *
  * <pre>
  * record      size:4  crc32c:4  kind:1  persistence id:text  sequence number:8  body
@@ -22,7 +26,8 @@ import java.util.zip.CRC32C;
  * text        length:2  UTF-8
  * </pre>
  *
- * The body of an event record is {@code event}. Rejection markers and deletions have no body.
+ * <p>The body of an event record has the format {@code event}. Rejection markers and deletions have
+ * no body.
  */
 final class RecordFormat {
   /** The length of the {@code size} and {@code crc32c} fields with which every record begins. */
@@ -34,10 +39,10 @@ final class RecordFormat {
   private RecordFormat() {}
 
   /**
-   * Encodes an event.
+   * Encodes an event as a record.
    *
-   * @throws IllegalArgumentException if its persistence id, writer id or a manifest is longer than
-   *     65535 bytes, or has half of a surrogate pair
+   * @throws IllegalArgumentException if the event's persistence id, its writer id or one of its
+   *     manifests is longer than 65535 bytes, or contains an unpaired surrogate
    */
   static LogRecord event(WalEvent event) {
     byte[] writer = encodeText(event.writer());
@@ -62,12 +67,18 @@ final class RecordFormat {
     return finishRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), out);
   }
 
-  /** Encodes the marker for a rejected event. */
+  /**
+   * Encodes the marker that is stored instead of an event that could not be serialized. See {@link
+   * Kind#REJECTED}.
+   */
   static LogRecord rejected(String persistenceId, long sequenceNr) {
     return withoutBody(Kind.REJECTED, persistenceId, sequenceNr);
   }
 
-  /** Encodes the deletion of all events up to {@code through} (inclusive). */
+  /**
+   * Encodes a record that deletes all events of the persistence id up to the sequence number {@code
+   * through} (inclusive).
+   */
   static LogRecord deletion(String persistenceId, long through) {
     return withoutBody(Kind.DELETION, persistenceId, through);
   }
@@ -82,7 +93,8 @@ final class RecordFormat {
     byte[] id = encodeText(persistenceId);
     int size = Math.addExact(Byte.BYTES + textSize(id) + Long.BYTES, bodySize);
     ByteBuffer out = ByteBuffer.allocate(Math.addExact(PREFIX_BYTES, size));
-    out.putInt(size).putInt(0).put((byte) kind.ordinal()); // The checksum is set at the end.
+    // The 0 is a placeholder for the checksum, which finishRecord sets.
+    out.putInt(size).putInt(0).put((byte) kind.ordinal());
     putText(out, id);
     return out.putLong(sequenceNr);
   }
@@ -107,8 +119,8 @@ final class RecordFormat {
   }
 
   /**
-   * Like {@link #read}, but without verifying the record's checksum. The caller has verified the
-   * checksum of the whole batch.
+   * Reads the next record like {@link #read}, but does not verify the record's checksum. The caller
+   * must have verified the checksum of the whole batch.
    */
   static LogRecord readUnverified(ByteBuffer in) {
     return decode(readRecordBytes(in));
@@ -146,7 +158,7 @@ final class RecordFormat {
     ByteBuffer in = record.bytes().slice();
     in.position(PREFIX_BYTES + Byte.BYTES);
     try {
-      // Skips the persistence id and the sequence number, which `record` already has.
+      // Skip the persistence id and the sequence number, because `record` already contains both.
       in.position(in.position() + Short.BYTES + Short.toUnsignedInt(in.getShort(in.position())));
       in.getLong();
       return new WalEvent(
@@ -188,7 +200,8 @@ final class RecordFormat {
               + text.substring(0, 80)
               + "...");
     }
-    // UTF-8 can't represent half of a surrogate pair, and getBytes replaces it by "?".
+    // Check that the text can be decoded unchanged. UTF-8 cannot represent an unpaired surrogate,
+    // and getBytes silently replaces it with "?".
     if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
       throw new IllegalArgumentException(
           "the persistence id, manifest or writer id ["

@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.core.raft.wal;
 
 /**
- * The place of a record in the journal's log, and the record that is expected there.
+ * The location of a record in the embedded journal's write-ahead log, as stored in the {@link
+ * EventIndex}. The persistence id and the sequence number identify the record that is expected at
+ * this location, so that a reader can verify that it has read the right record.
  *
- * @param offset where the record begins in the segment's file, in bytes
+ * @param offset the offset of the record in the segment's file, in bytes
  * @param size the size of the record, in bytes
  */
 record RecordLocation(

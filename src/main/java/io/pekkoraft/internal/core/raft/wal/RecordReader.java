@@ -6,27 +6,39 @@ import java.nio.channels.FileChannel;
 import java.util.List;
 
 /**
- * Reads records from the journal's log. Records that lie close together are read with one call, so
- * the reader reads at most 1.5 times the size of the requested records. It opens its own file
- * channels, because an interrupt of its thread would close a shared channel.
+ * Reads records at known locations from the segment files of the embedded journal's write-ahead
+ * log, for a replay or to copy them to a newer segment.
+ *
+ * <p>Records that are close together in a file are fetched with a single read. The gap before each
+ * additional record may be at most half of that record's size, so the reader reads at most 1.5
+ * times the size of the requested records. Each reader opens its own file channels, because an
+ * interrupt of its thread would close a shared channel.
  */
 final class RecordReader implements AutoCloseable {
-  /** Also limits the direct buffer that the JDK keeps for each thread that reads. */
+  /**
+   * The maximum size of a single read, in bytes. This value also limits the size of the direct
+   * buffer that the JDK keeps for each reading thread.
+   */
   private static final int MAX_READ_BYTES = 256 * 1024;
 
   private WalSegment segment;
   private FileChannel channel;
 
-  /** The part of the segment's file that begins at the offset {@code windowStart}. */
+  /**
+   * The most recently read part of the segment's file, which begins at the file offset {@code
+   * windowStart}.
+   */
   private ByteBuffer window;
 
   private int windowStart;
 
   /**
-   * Reads the record at {@code locations.get(index)}.
+   * Reads and verifies the record at {@code locations.get(index)}.
    *
-   * @param locations after {@code index}, the records that the caller will read next
-   * @throws WalException.Damaged if the file does not have that record
+   * @param locations the records to read. The elements after {@code index} are the records that the
+   *     caller will request next, which this method may read ahead
+   * @throws WalException.Damaged if the record is corrupt, or the file contains a different record
+   *     at that location
    */
   LogRecord read(List<RecordLocation> locations, int index) throws IOException {
     RecordLocation location = locations.get(index);
@@ -82,7 +94,10 @@ final class RecordReader implements AutoCloseable {
     return end - first.offset();
   }
 
-  /** Reads from {@code offset} until the buffer is full or the file ends, and flips the buffer. */
+  /**
+   * Reads from the file offset {@code offset} until the buffer is full or the end of the file is
+   * reached, and then flips the buffer.
+   */
   static ByteBuffer fill(ByteBuffer buffer, FileChannel channel, long offset) throws IOException {
     int limit = buffer.limit();
     int read = 0;

@@ -11,12 +11,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Wraps an {@link Wal} and reopens it after a failure. After a failed write, for example on a full
- * disk, the state of the disk is unknown until it is read again. The WAL is therefore closed and
- * opened again. Operations wait until the WAL is open again, and fail if it can't be opened.
+ * Wraps the embedded journal's write-ahead log ({@link Wal}) and reopens it after a failure, so
+ * that a temporary disk problem does not require a restart of the node.
  *
- * <p>A failing commit takes this monitor while it holds the lock of its {@link GroupCommit}. So the
- * WAL must not be closed under this monitor, because closing waits for the commit.
+ * <p>After a failed write, for example on a full disk, the content of the files is unknown until
+ * they are read again. This class therefore closes the failed WAL and opens a new instance.
+ * Operations wait while an attempt to reopen the WAL is in progress, and fail if that attempt
+ * fails. After a backoff, the next operation starts another attempt.
+ *
+ * <p>Lock order: a failing commit acquires this object's monitor while it holds the commit lock of
+ * its {@link GroupCommit}. Closing the WAL waits for that commit, so closing the WAL while holding
+ * the monitor could deadlock.
  */
 final class ReopeningWal implements AutoCloseable {
   @FunctionalInterface
@@ -24,8 +29,9 @@ final class ReopeningWal implements AutoCloseable {
     /**
      * Opens the WAL.
      *
-     * @param failed the WAL that has failed; empty for the first opening
-     * @param onFailure called by the WAL when a write fails
+     * @param failed the failed WAL that the new instance replaces, or empty if the WAL is being
+     *     opened for the first time
+     * @param onFailure the callback that the new WAL calls when a write fails
      */
     Wal open(Optional<Wal> failed, Consumer<WalException.Failed> onFailure);
   }
@@ -37,14 +43,14 @@ final class ReopeningWal implements AutoCloseable {
   private volatile CompletableFuture<Wal> current;
   private volatile Optional<Wal> failedWal = Optional.empty();
   private volatile WalException lastError;
-  // Guarded by the monitor of this object.
+  // The following two fields are guarded by the monitor of this object.
   private long lastAttemptNanos;
   private boolean closed;
 
   /**
    * Opens the WAL for the first time.
    *
-   * @param readers runs the reopening, which blocks
+   * @param readers the executor on which the WAL is reopened, which blocks
    * @param backoff the minimum time from the start of a failed attempt to reopen the WAL until the
    *     next attempt
    * @param onError called when a write or an attempt to reopen the WAL fails
@@ -57,7 +63,10 @@ final class ReopeningWal implements AutoCloseable {
     this.current = CompletableFuture.completedFuture(open());
   }
 
-  /** Runs an operation when the WAL is open. */
+  /**
+   * Runs an operation immediately if the WAL is open, or else once the WAL has been reopened. The
+   * returned future fails if the WAL cannot be reopened.
+   */
   <T> CompletableFuture<T> use(Function<Wal, CompletableFuture<T>> operation) {
     var wal = current;
     return wal.isDone() && !wal.isCompletedExceptionally()
@@ -66,8 +75,9 @@ final class ReopeningWal implements AutoCloseable {
   }
 
   /**
-   * Chains the waiting operations so that they run in the order of their calls. Callbacks on one
-   * future would run in no defined order.
+   * Runs an operation once the WAL has been reopened. Waiting operations are chained to each other
+   * so that they start in the order of their calls, because several callbacks on the same future
+   * would run in an undefined order.
    */
   private synchronized <T> CompletableFuture<T> useWhenOpen(
       Function<Wal, CompletableFuture<T>> operation) {
@@ -79,10 +89,10 @@ final class ReopeningWal implements AutoCloseable {
               operationResult.set(start(operation, wal));
               return wal;
             });
-    // If the operation has already run on this thread and has failed the WAL, `current` is the next
-    // attempt to reopen it, and must not be replaced.
+    // The operation may already have run on this thread and caused the WAL to fail again. In that
+    // case `current` is the next attempt to reopen the WAL, and must not be replaced.
     if (current == opening) {
-      current = walAfterStart; // The next operation waits until this one has started.
+      current = walAfterStart; // Make the next operation wait until this operation has started.
     }
     return walAfterStart.thenCompose(wal -> operationResult.get());
   }
@@ -97,13 +107,14 @@ final class ReopeningWal implements AutoCloseable {
   }
 
   /**
-   * The number and size of the writes that are waiting or in progress; 0 while the WAL is not open.
+   * Returns the number and total size of the writes that are waiting or in progress. Both values
+   * are 0 while the WAL is not open.
    */
   GroupCommit.Queued queued() {
     return ifOpen().map(Wal::queued).orElse(GroupCommit.Queued.NOTHING);
   }
 
-  /** The WAL; empty from a failure until it is open again. */
+  /** Returns the open WAL, or empty if the WAL has failed and has not been reopened yet. */
   Optional<Wal> ifOpen() {
     var wal = current;
     return wal.isDone() && !wal.isCompletedExceptionally()
@@ -112,8 +123,10 @@ final class ReopeningWal implements AutoCloseable {
   }
 
   /**
-   * Why the WAL is not open; empty if it is. Like an operation, the call starts an attempt to
-   * reopen the WAL if one is due: a node that is not ready may get no requests.
+   * Returns the error because of which the WAL is not open, or empty if the WAL is open. Like an
+   * operation, this call starts an attempt to reopen the WAL if the backoff has elapsed. A node
+   * whose health check reports the error may receive no requests, so no operation might trigger
+   * that attempt.
    */
   Optional<WalException> problem() {
     if (ifOpen().isPresent()) {
@@ -175,7 +188,8 @@ final class ReopeningWal implements AutoCloseable {
     synchronized (this) {
       closed = true;
       lastWal = current;
-      failedWal.ifPresent(Wal::abortReplays); // The reopening may be waiting for these replays.
+      // Abort the replays, because the task that reopens the WAL may be waiting for them.
+      failedWal.ifPresent(Wal::abortReplays);
     }
     try {
       lastWal.join().close();

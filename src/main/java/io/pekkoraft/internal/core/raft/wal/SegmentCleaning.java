@@ -6,19 +6,26 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Chooses the segments whose needed records are copied to the end of the log, so that their files
- * can be removed. The emptiest segments go first: the greedy policy of Rosenblum and Ousterhout,
- * "The Design and Implementation of a Log-Structured File System" (1992).
+ * The policy for reclaiming disk space in the embedded journal's write-ahead log. All actors share
+ * the log's segment files, so a few events that are never deleted could keep many nearly empty
+ * files alive. <em>Cleaning</em> a segment copies its <em>needed</em> records (mainly the events
+ * that have not been deleted) to the end of the log, so that the segment's file can be removed.
  *
- * <p>The goal is that the segments take at most twice the size of the needed records. While they
- * take more, some segment is less than half full, so each copied byte frees more than two.
+ * <p>This class chooses the segments to clean, and {@link SegmentedLog} copies the records. The
+ * emptiest segments are cleaned first, which is the greedy policy of Rosenblum and Ousterhout, "The
+ * Design and Implementation of a Log-Structured File System" (1992).
+ *
+ * <p>The goal is that the segments occupy at most twice the size of the needed records. While they
+ * occupy more, some segment is less than half full, so each copied byte frees more than two bytes.
+ *
+ * @param segmentBytes the size of a segment, in bytes
  */
 record SegmentCleaning(int segmentBytes) {
   /**
-   * The segments to clean now. Writes wait for the copy, so the choice ends once half a segment is
-   * to be copied.
+   * Returns the segments to clean now, emptiest first. Writes wait while the records are copied, so
+   * no further segment is chosen once the records to copy amount to half a segment.
    *
-   * @param sealed all segments except the newest, which is still empty
+   * @param sealed all segments except the newest, which has just been started and is still empty
    */
   List<WalSegment> choose(Collection<WalSegment> sealed) {
     List<WalSegment> emptiestFirst = new ArrayList<>(sealed);
@@ -36,9 +43,9 @@ record SegmentCleaning(int segmentBytes) {
   }
 
   /**
-   * The space that cleaning is certain to free, in bytes; not positive if there is none. Three
-   * segments may remain beyond the goal: one that {@link #choose} tolerates, one with the copies,
-   * and the newest.
+   * Returns the number of bytes that cleaning is certain to free, or a value of 0 or less if it may
+   * free nothing. The calculation allows for three segments in excess of the goal: one that {@link
+   * #choose} tolerates, one that contains the copied records, and the newest segment.
    */
   long reclaimableBytes(Collection<WalSegment> all) {
     return excessBytes(all) - 3L * segmentBytes;

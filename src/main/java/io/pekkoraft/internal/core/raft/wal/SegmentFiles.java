@@ -14,21 +14,29 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Names, creates and removes the files of segments. Some files of removed segments are kept as
- * <em>spares</em> for new segments, because a sync is faster if the file does not grow.
+ * Names, creates and removes the segment files of the embedded journal's write-ahead log. When a
+ * segment is removed, its file may be kept as a <em>spare</em> and reused for a later segment,
+ * because a sync is faster if the write does not grow the file.
  */
 final class SegmentFiles {
   private static final Pattern SEGMENT_NAME = Pattern.compile("\\d{16}\\.segment");
   private static final String SPARE_SUFFIX = ".spare";
 
-  /** A snapshot frees several segments at once; with the default settings, up to this many. */
+  /**
+   * The maximum number of spare files. When a Raft peer takes a snapshot and deletes its old
+   * events, several segments become free at once. With the default settings, a snapshot frees up to
+   * this many segments.
+   */
   private static final int MAX_SPARES = 8;
 
   private final Path directory;
   private final int segmentBytes;
   private final NavigableSet<Path> spares = new TreeSet<>();
 
-  /** The files that must not become spares, because their content is being erased. */
+  /**
+   * The files that must be deleted instead of becoming spares when their segments are removed, so
+   * that their old content does not remain on disk. See {@link #retireAll}.
+   */
   private Set<Path> retired = Set.of();
 
   SegmentFiles(Path directory, int segmentBytes) throws IOException {
@@ -45,7 +53,7 @@ final class SegmentFiles {
     return directory.resolve(String.format(Locale.ROOT, "%016d.segment", number));
   }
 
-  /** The files of all segments, in the order of their numbers. */
+  /** Returns the segment files in the directory, in the order of their segment numbers. */
   static List<Path> list(Path directory) throws IOException {
     try (var files = Files.list(directory)) {
       return files
@@ -55,7 +63,10 @@ final class SegmentFiles {
     }
   }
 
-  /** Creates a segment. Its header is on disk before the file gets its name. */
+  /**
+   * Creates the file for a new segment, reusing a spare file if one is available. The header is
+   * synced to disk before the file is renamed to the segment's name.
+   */
   WalSegment create(WalSegment.Header header) throws IOException {
     Path spare =
         spares.isEmpty() ? directory.resolve(header.number() + SPARE_SUFFIX) : spares.pollFirst();
@@ -65,7 +76,10 @@ final class SegmentFiles {
     return new WalSegment(file, header);
   }
 
-  /** Removes the segments that {@code manifest} does not list. The manifest must be on disk. */
+  /**
+   * Removes the files of the segments that {@code manifest} does not list. The caller must already
+   * have written the manifest to disk.
+   */
   void removeUnlisted(WalManifest manifest) throws IOException {
     var listed =
         manifest.segments().stream()
@@ -74,8 +88,9 @@ final class SegmentFiles {
     var newest = file(directory, manifest.newest().number());
     for (Path file : list(directory)) {
       if (file.compareTo(newest) > 0) {
-        // Not reused: a power cut could undo its renaming and tear its next header, and the scan
-        // takes a newer segment without a header for damage.
+        // Delete a file that is newer than the manifest instead of reusing it. If it were reused, a
+        // power failure could undo its renaming and leave its next header partially written, and
+        // LogScan treats a newer segment without a valid header as damage.
         Files.delete(file);
       } else if (!listed.contains(file)) {
         remove(file);
@@ -92,7 +107,11 @@ final class SegmentFiles {
     }
   }
 
-  /** Ends the reuse of all present files: a reused file keeps its old content beyond the new. */
+  /**
+   * Deletes all spare files, and prevents the existing segment files from becoming spares. This is
+   * necessary to erase deleted events, because a reused file keeps its old content beyond the end
+   * of the new data.
+   */
   void retireAll() throws IOException {
     retired = Set.copyOf(list(directory));
     while (!spares.isEmpty()) {
@@ -100,7 +119,10 @@ final class SegmentFiles {
     }
   }
 
-  /** The size of the further spares that would be kept, in bytes. */
+  /**
+   * Returns the total size in bytes of the additional spare files that could be kept before {@link
+   * #MAX_SPARES} is reached.
+   */
   long roomForSpares() {
     return (long) Math.max(0, MAX_SPARES - spares.size()) * segmentBytes;
   }

@@ -8,9 +8,24 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Replaces the segments of an open log that are damaged, or may hold deleted events. */
+/**
+ * Maintenance operations that replace segment files of the embedded journal's write-ahead log while
+ * the journal is in use. They repair corrupt segments ({@link #scan}), remove deleted events from
+ * the disk ({@link #eraseDeleted}), and return unused space to the file system ({@link
+ * #freeSpace}).
+ *
+ * <p>All three operations copy the records that are still needed from a <em>sealed</em> segment
+ * (any segment except the newest) to the end of the log, so that the old file can be removed. A
+ * corrupt segment can therefore be repaired only if its needed records are still readable.
+ */
 record SegmentScrub(SegmentedLog log, GroupCommit commits) {
-  /** See {@link WalExtension#scrub}. */
+  /**
+   * Returns a scan that verifies the sealed segments one at a time, and replaces each corrupt
+   * segment whose needed records are readable. See {@link WalExtension#scrub}.
+   *
+   * @param onRepaired receives a description of the corruption in each segment that has been
+   *     replaced
+   */
   FileScan scan(Consumer<String> onRepaired) {
     var unread = new ArrayDeque<>(log.sealed());
     return new FileScan() {
@@ -25,7 +40,8 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
       public int readNext() throws IOException {
         var segment = unread.remove();
         var damage = LogScan.damageOf(segment);
-        // The log may have removed the segment meanwhile, and reused its file.
+        // Ignore the damage if the segment no longer exists, because the log may have removed the
+        // segment and reused its file since the scan started.
         if (damage.isPresent() && log.sealed().contains(segment)) {
           if (evacuate(segment)) {
             onRepaired.accept(damage.get());
@@ -43,7 +59,14 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
     };
   }
 
-  /** See {@link WalExtension#eraseDeleted}. Writes pass between two segments. */
+  /**
+   * Copies the needed records to new files and deletes all older files, so that previously deleted
+   * events no longer remain in any file. The segments are processed one at a time, and other writes
+   * can proceed in between. See {@link WalExtension#eraseDeleted}.
+   *
+   * @throws IOException if a segment cannot be removed because one of its needed records is
+   *     unreadable
+   */
   void eraseDeleted() throws IOException {
     change(log::retireFiles);
     for (var segment : log.sealed()) {
@@ -54,7 +77,11 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
     DataDirectory.sync(log.directory());
   }
 
-  /** See {@link WalExtension#freeSpace}. A damaged segment stays, and {@link #scan} reports it. */
+  /**
+   * Deletes the spare files that are kept for reuse, and replaces the segments that are less than
+   * half full. A segment with an unreadable needed record is left in place, and {@link #scan}
+   * reports it. See {@link WalExtension#freeSpace}.
+   */
   void freeSpace() {
     change(log::retireFiles);
     for (var segment : log.sealed()) {
@@ -63,7 +90,10 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
     change(log::retireFiles);
   }
 
-  /** Returns whether the segment is gone. */
+  /**
+   * Copies the needed records of a segment to the end of the log and removes the segment. Returns
+   * false if the segment remains because one of these records is unreadable.
+   */
   private boolean evacuate(WalSegment segment) {
     change(() -> log.evacuate(segment));
     return !log.sealed().contains(segment);
@@ -73,7 +103,10 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
     void run() throws IOException;
   }
 
-  /** Runs as a write without records, because only the committing thread may change the log. */
+  /**
+   * Applies a change to the log and waits for it to complete. The change is queued as a write
+   * without records, because only the thread that commits writes may change the log.
+   */
   private void change(Change change) {
     GroupCommit.AtomicWrite write =
         () -> {

@@ -11,7 +11,11 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Objects;
 
-/** Appends batches to one segment, each with one sync. */
+/**
+ * Appends batches of records to the newest segment file of the embedded journal's write-ahead log,
+ * and syncs the file after each batch. {@link SegmentedLog} creates a writer for each segment that
+ * it writes to. {@link BatchFormat} defines the format of a batch.
+ */
 final class SegmentWriter implements AutoCloseable {
   /**
    * The file is preallocated in steps of this size, because a sync is faster if the file size has
@@ -19,7 +23,7 @@ final class SegmentWriter implements AutoCloseable {
    */
   private static final int PREALLOCATION_BYTES = 1024 * 1024;
 
-  /** The usual size of a file system's blocks. */
+  /** The usual block size of a file system, in bytes. */
   static final int BLOCK_BYTES = 4096;
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(BLOCK_BYTES + BatchFormat.ALIGNMENT);
@@ -29,10 +33,13 @@ final class SegmentWriter implements AutoCloseable {
   private final ByteBuffer buffer;
   private final FileChannel channel;
 
-  /** The identity of the open file; null if the file system has none. */
+  /**
+   * The file system's identifier for the open file (such as its inode), or null if the file system
+   * does not provide one.
+   */
   private final Object fileKey;
 
-  /** The offset at which the next batch begins. */
+  /** The file offset at which the next batch begins. */
   private int end;
 
   /** The file offset at which the content of the buffer will be written. */
@@ -41,7 +48,9 @@ final class SegmentWriter implements AutoCloseable {
   private long fileBytes;
 
   /**
-   * @param end the offset at which the next batch begins
+   * Opens the existing file of a segment for appending.
+   *
+   * @param end the file offset at which the next batch begins
    * @param segmentBytes the size up to which the file is preallocated, in bytes
    * @param buffer a direct buffer that this writer may overwrite
    */
@@ -69,8 +78,11 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /**
-   * Checks that the open file still has the segment's name. Writes to a deleted file succeed, but
-   * are lost when the file is closed.
+   * Checks that the segment's path still refers to the file that this writer has open. Without this
+   * check, a deleted file would go unnoticed: writes to a deleted file succeed, but are lost when
+   * the file is closed.
+   *
+   * @throws IOException if the file has been deleted, moved or replaced
    */
   void requireFile() throws IOException {
     if (Files.notExists(segment.file()) || !Objects.equals(fileKey, fileKey(segment.file()))) {
@@ -91,9 +103,9 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /**
-   * Appends a batch, and returns when it is on disk.
+   * Appends the records as one batch, and returns when the batch is on disk.
    *
-   * @return the position of the first record in the log
+   * @return the byte position of the first record in the whole log, counted across all segments
    */
   long append(List<LogRecord> records) throws IOException {
     int recordBytes = BatchFormat.recordBytes(records);
@@ -113,9 +125,10 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /**
-   * The offset up to which zeros follow the last batch: the end of its last block, unless the file
-   * ends earlier. Before the operating system overwrites only a part of a block, it reads the block
-   * from the disk. That read would delay most writes to a recycled file that is no longer cached.
+   * Returns the file offset up to which the last batch is padded with zeros: the end of the file
+   * system block in which the batch ends, unless the file ends earlier. The padding avoids partial
+   * writes of a block. Before the operating system overwrites only part of a block, it reads that
+   * block from disk, which would delay most writes to a reused file that is no longer cached.
    */
   private long paddedEnd() {
     long endOfBlock = (end + BLOCK_BYTES - 1L) / BLOCK_BYTES * BLOCK_BYTES;
@@ -123,8 +136,9 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /**
-   * Overwrites a part of the file with the same bytes, and syncs the file. After a failed sync,
-   * those bytes may be only in the page cache.
+   * Writes {@code content}, which the file already contains at {@code offset}, a second time, and
+   * syncs the file. This is necessary after a failed sync, because the bytes may then be only in
+   * the page cache, and another sync alone would not write them to disk.
    */
   void rewrite(int offset, ByteBuffer content) throws IOException {
     bufferStart = offset;

@@ -9,17 +9,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The journal's log on disk. Appends batches of records to the newest segment; all other segments
- * are <em>sealed</em>. Only one thread at a time may append or start a segment. Other threads may
- * read and call {@link #recordEnd} meanwhile; the monitor of this object guards the manifest.
+ * The files of the embedded journal's write-ahead log. The log is a sequence of <em>segments</em>,
+ * each stored in one file. Batches of records are appended to the newest segment, and all other
+ * segments are <em>sealed</em>. A {@link WalManifest} file lists the segments and records how far
+ * each has been written.
  *
  * <p>The record of an event is <em>needed</em> until the event is deleted or the record is copied
- * ({@link SegmentCleaning}). A deletion record is needed until the next deletion for the same
- * persistence id.
+ * to a newer segment to reclaim space ({@link SegmentCleaning}). A deletion record is needed until
+ * the next deletion for the same persistence id.
  *
- * <p>Segments without needed records are removed only when a new segment starts. The deletions and
- * copies that made them unneeded are then in sealed segments. So if the end of the newest segment
- * is lost, each persistence id still has an earlier state of its history, without gaps.
+ * <p>A segment without needed records is removed only when a new segment is started. At that point,
+ * the deletions and copies that made its records unneeded are themselves in sealed segments.
+ * Therefore, even if the end of the newest segment is lost, each persistence id still has an
+ * earlier state of its history, without gaps.
+ *
+ * <p>Only one thread at a time may append or start a segment. Other threads may read and call
+ * {@link #recordEnd} concurrently. The monitor of this object guards changes to the manifest.
  */
 final class SegmentedLog implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 * 1024;
@@ -33,7 +38,7 @@ final class SegmentedLog implements AutoCloseable {
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
   private volatile WalManifest manifest;
 
-  /** Writes the newest segment; null unless the log is open. */
+  /** The writer for the newest segment, or null if the log is not open. */
   private SegmentWriter newest;
 
   private SegmentedLog(LogScan scan, int segmentBytes) throws IOException {
@@ -47,12 +52,13 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Opens the log, and creates it if the directory has none. If the log has lost its end, the loss
-   * is recorded in the manifest.
+   * Opens the log, or creates it if the directory does not contain a log. If the scan found that
+   * acknowledged writes are missing from the end of the log, this method records the loss in the
+   * manifest.
    *
    * @param scan the result of {@link LogScan#requireIntact}
-   * @param segmentBytes the size of a segment, in bytes. A segment exceeds it only to hold a single
-   *     larger batch
+   * @param segmentBytes the size of a segment, in bytes. A segment exceeds this size only to hold a
+   *     single larger batch
    */
   static SegmentedLog open(LogScan scan, int segmentBytes) throws IOException {
     var log = new SegmentedLog(scan, segmentBytes);
@@ -72,10 +78,10 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Continues an existing log. If the last sync failed, the last batch may be only in the page
-   * cache, and another sync would not write it to disk. That batch is therefore written again,
-   * unless the manifest includes it. All earlier batches were synced successfully, because nothing
-   * is written after a failed write.
+   * Resumes appending to the newest segment of an existing log. If the last sync failed, the last
+   * batch may be only in the page cache, and another sync would not write it to disk. That batch is
+   * therefore written again, unless the end recorded in the manifest already includes it. All
+   * earlier batches were synced successfully, because nothing is written after a failed write.
    */
   private synchronized void resume(ByteBuffer lastBatch) throws IOException {
     WalSegment last = segments.newest();
@@ -99,7 +105,9 @@ final class SegmentedLog implements AutoCloseable {
     return manifest;
   }
 
-  /** The byte position after the last batch that is on disk. */
+  /**
+   * Returns the byte position after the last batch that is on disk, counted across all segments.
+   */
   long end() {
     return segments.newest().end();
   }
@@ -116,7 +124,10 @@ final class SegmentedLog implements AutoCloseable {
     write(records);
   }
 
-  /** Whether a batch fits into the newest segment. An empty segment takes a batch of any size. */
+  /**
+   * Returns true if a batch of the given size fits into the newest segment. An empty segment
+   * accepts a batch of any size.
+   */
   private boolean fits(long bytes) {
     return newest.end() == WalSegment.HEADER_BYTES || newest.end() + bytes <= segmentBytes;
   }
@@ -137,17 +148,21 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Whether the files take more than twice the size of the needed records plus 11 segments. Calls
-   * of {@link #startSegment} end this state.
+   * Returns true if the log's files, including the spare files kept for reuse, occupy more than
+   * twice the size of the needed records plus 11 segments. The allowance consists of 8 spare files
+   * and the 3 segments that {@link SegmentCleaning} tolerates. Repeated calls of {@link
+   * #startSegment} reclaim the excess space.
    */
   synchronized boolean isOversized() {
     return cleaning.reclaimableBytes(segments.all()) > files.roomForSpares();
   }
 
   /**
-   * Starts a segment, removes the unneeded ones, and copies the needed records of the emptiest.
+   * Starts a new segment, and removes the segments that contain no needed records. If the log uses
+   * too much space, also copies the needed records of the emptiest segments into the new segment,
+   * so that those segments are removed when the next segment starts.
    *
-   * @throws WalException.Damaged if one of these records is damaged
+   * @throws WalException.Damaged if a record that has to be copied is corrupt
    */
   void startSegment() throws IOException {
     roll(manifest);
@@ -157,7 +172,10 @@ final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** Continues in a new file. The present files are deleted, not reused, once they are unneeded. */
+  /**
+   * Starts a segment in a newly created file, and ensures that all existing files are deleted
+   * instead of reused once they contain no needed records.
+   */
   synchronized void retireFiles() throws IOException {
     files.retireAll();
     roll(manifest);
@@ -168,7 +186,8 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Copies the needed records of a sealed segment and removes it, unless one of them is unreadable.
+   * Copies the needed records of a sealed segment to the end of the log, and removes the segment.
+   * Does nothing if one of these records is unreadable.
    */
   void evacuate(WalSegment segment) throws IOException {
     List<LogRecord> copies;
@@ -185,8 +204,9 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Copies the needed records of a sealed segment if they fill less than half of its file, unless
-   * one of them is unreadable. The start of the next segment then removes it.
+   * Copies the needed records of a sealed segment to the end of the log if they fill less than half
+   * of the segment's file. The segment is then removed when the next segment starts. Does nothing
+   * if one of these records is unreadable.
    */
   void copyIfSparse(WalSegment segment) throws IOException {
     List<LogRecord> copies;
@@ -215,14 +235,17 @@ final class SegmentedLog implements AutoCloseable {
     return copies;
   }
 
-  /** Starts an empty segment, and saves {@code next} with that segment and the needed ones. */
+  /**
+   * Starts an empty segment, and removes the segments that contain no needed records. Before any
+   * file is removed, the manifest {@code next} is saved with the updated list of segments.
+   */
   private synchronized void roll(WalManifest next) throws IOException {
     long start = segments.all().isEmpty() ? 0 : end();
     WalSegment created =
         files.create(new WalSegment.Header(next.journalId(), next.newest().number() + 1, start));
     List<WalSegment> kept = new ArrayList<>(segments.all());
     for (WalSegment segment : kept) {
-      // The count decides which files are removed.
+      // Check the count of needed bytes, because it determines which files are removed.
       Invariant.check(
           segment.neededBytes() >= 0,
           "segment %d must not count %d needed bytes",
@@ -240,10 +263,11 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Records the end of the log in the manifest, so that the loss of any write up to now is
-   * detected. Does nothing if the log is closed.
+   * Records the current end of the log in the manifest, so that the loss of any write up to this
+   * point can be detected when the log is next opened. Does nothing if the log is closed.
    *
-   * @throws IOException also if the file that the log writes is no longer in the directory
+   * @throws IOException if the manifest cannot be written, or if the file of the newest segment has
+   *     been deleted, moved or replaced
    */
   synchronized void recordEnd() throws IOException {
     if (newest != null) {
@@ -258,7 +282,10 @@ final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** Records that ordinary persistent actors may recover in spite of the last loss. */
+  /**
+   * Records in the manifest that an operator has accepted the most recent loss of acknowledged
+   * writes. Persistent actors other than Raft peers may then recover from the remaining events.
+   */
   synchronized void acceptLoss() throws IOException {
     save(manifest.withLossAccepted());
   }
@@ -269,7 +296,10 @@ final class SegmentedLog implements AutoCloseable {
     manifest = next;
   }
 
-  /** Records the end of the log, unless the directory is gone or holds another journal by now. */
+  /**
+   * Closes the newest segment and records the end of the log in the manifest. The end is not
+   * recorded if the directory has been removed or now contains a different journal.
+   */
   @Override
   public synchronized void close() throws IOException {
     if (newest != null) {

@@ -1,4 +1,10 @@
 package io.pekkoraft.internal.core.raft.wal;
 
-/** The sequence numbers of a persistence id's events that are on disk and not deleted. */
+/**
+ * The range of sequence numbers of a persistence id's events that the embedded journal has on disk
+ * and has not deleted.
+ *
+ * @param first the sequence number of the first event that has not been deleted
+ * @param last the sequence number of the last event (inclusive)
+ */
 public record StoredEvents(long first, long last) {}

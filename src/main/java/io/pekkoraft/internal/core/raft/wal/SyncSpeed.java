@@ -3,23 +3,25 @@ package io.pekkoraft.internal.core.raft.wal;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells from the durations of recent syncs whether the disk is slow. One thread at a time may
- * record durations; any thread may call {@link #isSlow}.
+ * Determines from the durations of recent syncs whether the journal's disk is slow. While the disk
+ * is slow, {@link GroupCommit} moves its writes to a dedicated thread, so that they do not delay
+ * actors. Only one thread at a time may record durations, but any thread may call {@link #isSlow}.
  */
 final class SyncSpeed {
-  /** The disk counts as slow while the moving average exceeds this time. */
+  /** The disk counts as slow while the moving average of the sync durations exceeds this value. */
   private static final long SLOW_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   /**
-   * A longer sync counts as this long. Even a fast disk has rare syncs of many milliseconds, and a
-   * single one would otherwise make the disk count as slow for dozens of syncs.
+   * The cap on the duration that a single sync contributes to the average. Even a fast disk
+   * occasionally needs many milliseconds for a sync, and without the cap, one such sync would make
+   * the disk count as slow for dozens of syncs.
    */
   private static final long MAX_COUNTED_NANOS = 4 * SLOW_NANOS;
 
-  /** The moving average covers roughly this many syncs. */
+  /** The approximate number of recent syncs that the moving average covers. */
   private static final int WINDOW_SYNCS = 16;
 
-  /** The exponential moving average of the durations. */
+  /** The exponential moving average of the sync durations. */
   private volatile long averageNanos;
 
   /** Records how long it took to write and sync a batch. */

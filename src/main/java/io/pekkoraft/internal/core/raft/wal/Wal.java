@@ -19,9 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the events of one actor system in one directory. The sequence numbers of a persistence id
- * have no gaps and no duplicates: a write that would cause a gap or a duplicate is refused, and a
- * replay that finds one fails.
+ * The write-ahead log (WAL) behind the embedded journal, {@link EmbeddedJournal}. It stores the
+ * events of all persistent actors of one actor system that use the journal in one local directory.
+ * {@link GroupCommit} batches the writes, {@link SegmentedLog} appends them to files, and {@link
+ * EventIndex} locates the events for a replay. After an I/O failure, an instance rejects all
+ * writes, and {@link ReopeningWal} replaces it.
+ *
+ * <p>The sequence numbers of a persistence id have no gaps and no duplicates. A write that would
+ * cause a gap or a duplicate is rejected, and a replay that finds a gap fails.
  *
  * <p>The future of a write completes on the thread that syncs the journal, so its callbacks must be
  * short or run on another executor.
@@ -36,7 +41,10 @@ final class Wal implements AutoCloseable {
   private final GroupCommit commits;
   private final Executor readers;
 
-  /** Each running replay holds the read lock. */
+  /**
+   * Lets {@link #closeAfterReplays} wait for running replays. Each running replay holds the read
+   * lock, and closing acquires the write lock.
+   */
   private final ReadWriteLock replays = new ReentrantReadWriteLock();
 
   private volatile boolean closed;
@@ -51,16 +59,18 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Opens the directory, and creates it if it does not exist.
+   * Opens the WAL in the configured directory, and creates the directory if it does not exist.
    *
-   * @param failed the closed WAL that this one replaces after a failure, if any. Running actors
-   *     rely on its writes, so the directory must still have all of them
+   * @param failed the closed WAL that the new instance replaces after a failure, if any. Running
+   *     actors rely on the writes that the failed WAL has acknowledged, so the directory must still
+   *     contain all of these writes
    * @param metrics counts and measures the writes
-   * @param onFailure called once, when the journal fails; all writes fail from then on
+   * @param onFailure called once, when the journal fails. All writes fail from then on
    * @throws WalException.NotOpened if another process or actor system has the directory open, or
    *     its files cannot be read or written
-   * @throws WalException.Damaged if acknowledged writes are missing, except for a lost end at the
-   *     first opening: see {@link #lastLoss}
+   * @throws WalException.Damaged if acknowledged writes are missing. As an exception, if {@code
+   *     failed} is empty and only the most recent writes are missing, the WAL opens and records the
+   *     loss (see {@link #lastLoss})
    */
   static Wal open(
       WalSettings settings,
@@ -157,12 +167,13 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Appends events of one persistence id, all or none. The future completes when they are on disk.
-   * A new persistence id may start with any sequence number, so that events can be migrated from
-   * another journal. Later events must have consecutive numbers; otherwise the future fails with
-   * {@link WalException.OutOfSequence}.
+   * Appends events of one persistence id atomically. The future completes when the events are on
+   * disk. A new persistence id may start with any sequence number, so that events can be migrated
+   * from another journal. Later events must have consecutive numbers; otherwise the future fails
+   * with {@link WalException.OutOfSequence}.
    *
-   * @param events the encoded events, or the markers for rejected events
+   * @param events the encoded events, or markers for events that were rejected because they could
+   *     not be serialized
    */
   CompletableFuture<Void> append(List<LogRecord> events) {
     if (events.isEmpty()) {
@@ -205,16 +216,17 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * The highest sequence number ever used, even if its event is deleted; 0 if the persistence id is
-   * new. Earlier writes are completed first, so that a restarted actor sees its writes from before
-   * the restart.
+   * Returns the highest sequence number that the persistence id has ever used, even if that event
+   * has been deleted, or 0 if the persistence id is new. The result waits for all previously queued
+   * writes, so that a restarted actor sees the writes that it started before the restart.
    */
   CompletableFuture<Long> highestSequenceNr(String persistenceId) {
     return commits.barrier().thenApply(ready -> log.index().highestSequenceNr(persistenceId));
   }
 
   /**
-   * Whether events of the persistence id were ever written. Does not wait for writes in progress.
+   * Returns true if any event of the persistence id has ever been written, even if it has since
+   * been deleted. Does not wait for writes in progress.
    */
   boolean hasEverStored(String persistenceId) {
     return log.index().highestSequenceNr(persistenceId) > 0;
@@ -225,8 +237,8 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Deletes the events up to {@code to} (inclusive). The future completes when the deletion is on
-   * disk.
+   * Deletes the events of a persistence id up to the sequence number {@code to} (inclusive). The
+   * future completes when the deletion is on disk.
    */
   CompletableFuture<Void> deleteThrough(String persistenceId, long to) {
     return commits.commit(
@@ -238,11 +250,13 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * Reads the events {@code from} to {@code to} (inclusive), at most {@code max} of them, and
-   * passes them to {@code onEvent} one at a time, on a reader thread. Deleted events are skipped.
+   * Reads at most {@code max} events with sequence numbers from {@code from} to {@code to}
+   * (inclusive), and passes them to {@code onEvent} one at a time, on a thread of the {@code
+   * readers} executor. Deleted events are skipped.
    *
-   * @return a future that fails if an event is damaged or missing, or is deleted before the replay
-   *     reaches it; {@code onEvent} may have received earlier events by then
+   * @return a future that completes when the replay has finished. It fails if an event is corrupt
+   *     or missing, or is deleted after the replay has started and before the replay reaches it. In
+   *     that case, {@code onEvent} may already have received earlier events
    */
   CompletableFuture<Void> replay(
       String persistenceId, long from, long to, long max, Consumer<WalEvent> onEvent) {
@@ -273,17 +287,28 @@ final class Wal implements AutoCloseable {
     }
   }
 
-  /** See {@link WalExtension#lastLoss}. */
+  /**
+   * Returns a number that identifies the most recent loss of acknowledged writes from the end of
+   * the log, or 0 if no loss has been detected. See {@link WalExtension#lastLoss}.
+   */
   long lastLoss() {
     return log.manifest().lastLoss();
   }
 
-  /** Whether the log has lost its end, and no operator has accepted that for ordinary actors. */
+  /**
+   * Returns true if acknowledged writes have been lost from the end of the log and no operator has
+   * accepted that loss yet. Until the loss is accepted, persistent actors other than Raft peers
+   * cannot recover.
+   */
   boolean hasUnacceptedLoss() {
     return log.manifest().acceptedLoss() != lastLoss();
   }
 
-  /** Records that ordinary persistent actors may recover from the remaining events. Blocks. */
+  /**
+   * Records that an operator has accepted the {@link #lastLoss}, so that persistent actors other
+   * than Raft peers may recover from the remaining events. This method blocks, and returns a
+   * completed future.
+   */
   CompletableFuture<Void> acceptLoss() {
     try {
       log.acceptLoss();
@@ -294,8 +319,9 @@ final class Wal implements AutoCloseable {
   }
 
   /**
-   * The periodic work, which must not wait for the next write: records the end of the log, notices
-   * if the files are gone, and frees disk space. Blocks. An error fails the WAL.
+   * Performs the periodic maintenance, which must also happen while there are no writes. It records
+   * the end of the log in the manifest, checks that the newest segment file still exists, and
+   * reclaims disk space. This method blocks. An error puts the WAL into the failed state.
    */
   void maintain() {
     try {
@@ -308,7 +334,10 @@ final class Wal implements AutoCloseable {
     }
   }
 
-  /** Runs as a write without records, because only the committing thread may change the log. */
+  /**
+   * Starts a new segment in order to reclaim disk space. This method is queued as a write without
+   * records, because only the thread that commits writes may change the log.
+   */
   private List<LogRecord> startSegment() {
     try {
       log.startSegment();
@@ -336,12 +365,12 @@ final class Wal implements AutoCloseable {
     return commits.queued();
   }
 
-  /** The number of batches that were written and synced since the WAL was opened. */
+  /** Returns the number of batches that have been written and synced since the WAL was opened. */
   long syncedBatches() {
     return commits.syncedBatches();
   }
 
-  /** Completes waiting writes, aborts all replays, and unlocks the directory. */
+  /** Aborts all replays, commits the waiting writes, and unlocks the directory. */
   @Override
   public void close() {
     abortReplays();
@@ -353,7 +382,10 @@ final class Wal implements AutoCloseable {
     closed = true;
   }
 
-  /** Completes waiting writes, waits until all replays have ended, and unlocks the directory. */
+  /**
+   * Commits the waiting writes, waits until all running replays have finished, and unlocks the
+   * directory.
+   */
   void closeAfterReplays() {
     commits.close();
     Lock exclusiveLock = replays.writeLock();

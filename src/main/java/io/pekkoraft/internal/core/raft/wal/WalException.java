@@ -2,7 +2,10 @@ package io.pekkoraft.internal.core.raft.wal;
 
 import org.jspecify.annotations.Nullable;
 
-/** An error of the journal {@code pekko-raft.local-journal}. */
+/**
+ * An error of the embedded journal ({@code pekko-raft.local-journal}), which stores events in a
+ * write-ahead log (WAL) on the node's local disk. The nested subclasses distinguish the causes.
+ */
 public abstract sealed class WalException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -10,7 +13,10 @@ public abstract sealed class WalException extends RuntimeException {
     super(message, cause);
   }
 
-  /** The data directory could not be opened. */
+  /**
+   * The journal's directory could not be opened, for example because another process is using it or
+   * its files are not accessible.
+   */
   public static final class NotOpened extends WalException {
     private static final long serialVersionUID = 1L;
 
@@ -35,8 +41,9 @@ public abstract sealed class WalException extends RuntimeException {
   }
 
   /**
-   * This write or an earlier one has failed. It is unknown whether the failed write is on disk. The
-   * journal accepts no writes until it is opened again.
+   * The journal has failed during this write or an earlier operation, for example because the disk
+   * is full. It is unknown whether the failed write is on disk. The journal accepts no writes until
+   * it has been reopened.
    */
   public static final class Failed extends WalException {
     private static final long serialVersionUID = 1L;
@@ -52,8 +59,8 @@ public abstract sealed class WalException extends RuntimeException {
   }
 
   /**
-   * An event does not continue the sequence of its persistence id, most likely because two actors
-   * write with the same id. Nothing was written.
+   * The sequence number of an event does not directly follow the last sequence number of its
+   * persistence id, most likely because two actors write with the same id. Nothing was written.
    */
   public static final class OutOfSequence extends WalException {
     private static final long serialVersionUID = 1L;
@@ -92,18 +99,18 @@ public abstract sealed class WalException extends RuntimeException {
       this.toSequenceNr = toSequenceNr;
     }
 
-    /** The sequence number of the first missing event. */
+    /** Returns the sequence number of the first missing event. */
     public long fromSequenceNr() {
       return fromSequenceNr;
     }
 
-    /** The sequence number of the last event of this gap. */
+    /** Returns the sequence number of the last event in this range of missing events. */
     public long toSequenceNr() {
       return toSequenceNr;
     }
   }
 
-  /** A replay can't continue, because its next event was deleted after the replay had started. */
+  /** A replay cannot continue, because its next event was deleted after the replay had started. */
   public static final class Deleted extends WalException {
     private static final long serialVersionUID = 1L;
 
@@ -135,7 +142,10 @@ public abstract sealed class WalException extends RuntimeException {
     }
   }
 
-  /** Stored data is damaged or missing, or its format is unknown to this version. */
+  /**
+   * Stored data is corrupt or missing, or has a format that this version of the library does not
+   * recognize.
+   */
   public static final class Damaged extends WalException {
     private static final long serialVersionUID = 1L;
 

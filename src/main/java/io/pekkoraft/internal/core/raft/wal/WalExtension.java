@@ -30,22 +30,25 @@ import scala.concurrent.Future;
 import scala.concurrent.Promise;
 
 /**
- * Holds the {@link Wal} of an actor system. The WAL is opened by {@link #open} or when the journal
- * plugin starts, and is closed when all actors have stopped.
+ * The Pekko extension that owns an actor system's write-ahead log ({@link Wal}), in which the
+ * embedded journal plugin {@code pekko-raft.local-journal} stores its events. The static methods
+ * let other components query and maintain the WAL without going through the plugin. The WAL is
+ * opened by {@link #open} or when the journal plugin starts, and is closed when all actors have
+ * stopped.
  *
  * <p>If the WAL cannot be opened, the plugin still starts and logs the reason, and every operation
  * fails immediately with that reason. Without a running plugin, persistent actors would wait until
  * their recovery times out.
  */
 public final class WalExtension implements Extension {
-  /** The least time between two attempts to reopen a failed journal. */
+  /** The minimum time between two attempts to reopen a failed journal. */
   private static final Duration REOPEN_BACKOFF = Duration.ofSeconds(1);
 
   private static final Id ID = new Id();
 
   /**
-   * The pause between two calls of {@link Wal#maintain}. After a crash, the loss of writes that are
-   * newer than the last call can't be detected.
+   * The pause between two calls of {@link Wal#maintain}, which records the current end of the log.
+   * After a crash, the journal cannot detect the loss of writes that were made after the last call.
    */
   private static final long MAINTENANCE_PAUSE_MILLIS = 200;
 
@@ -107,7 +110,10 @@ public final class WalExtension implements Extension {
     this.lastLoss = loss;
   }
 
-  /** Uses a thread of its own, so that long replays and busy dispatchers can't delay the work. */
+  /**
+   * Schedules the periodic calls of {@link Wal#maintain}. They run on a dedicated thread, so that
+   * long replays and busy dispatchers cannot delay them.
+   */
   private static void startMaintenance(ExtendedActorSystem system, ReopeningWal wal) {
     var executor =
         Executors.newSingleThreadScheduledExecutor(
@@ -124,7 +130,10 @@ public final class WalExtension implements Extension {
         TimeUnit.MILLISECONDS);
   }
 
-  /** One thread that ends when it is idle. On a shared pool, commits could wait for snapshots. */
+  /**
+   * Creates the executor for commits on a slow disk, which has a single thread that exits when it
+   * is idle. On a shared pool, commits might have to wait for snapshot I/O.
+   */
   private static Executor writerThread(ExtendedActorSystem system) {
     return new ThreadPoolExecutor(
         0,
@@ -144,8 +153,8 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Opens the WAL now instead of at its first use, for applications that should not start without
-   * it.
+   * Opens the WAL now instead of at its first use. An application can call this method to fail at
+   * startup if the WAL is unusable.
    *
    * @throws WalException.NotOpened if the directory cannot be used
    * @throws WalException.Damaged if acknowledged writes cannot be recovered
@@ -159,8 +168,9 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Whether events of a persistence id were ever stored, even if they have since been deleted.
-   * Blocks while the WAL is being reopened. Throws the same exceptions as {@link #open}.
+   * Returns true if any event of the persistence id has ever been stored, even if it has since been
+   * deleted. Blocks while the WAL is being reopened after a failure. Throws the same exceptions as
+   * {@link #open}.
    *
    * @throws CompletionException if the WAL has failed and cannot be reopened
    */
@@ -169,17 +179,23 @@ public final class WalExtension implements Extension {
     return ID.get(system).wal.use(wal -> completedFuture(wal.hasEverStored(persistenceId))).join();
   }
 
-  /** Like {@link #hasEverStored}, but false if all those events are deleted. */
+  /**
+   * Returns true if the persistence id has at least one stored event that has not been deleted.
+   * Blocks and throws in the same cases as {@link #hasEverStored}.
+   */
   public static boolean hasEvents(ClassicActorSystemProvider system, String persistenceId) {
     open(system);
     return ID.get(system).wal.use(wal -> completedFuture(wal.hasEvents(persistenceId))).join();
   }
 
   /**
-   * Identifies the last time that the journal found acknowledged writes missing from the end of its
-   * log; 0 if that has never happened. Any persistence id may have lost its newest events then, or
-   * all of them. The value is durable, is never reset, and does not change while the actor system
-   * runs. Throws the same exceptions as {@link #open}.
+   * Returns a random number that identifies the most recent occasion on which the journal found
+   * acknowledged writes missing from the end of its log, or 0 if that has never happened. In such a
+   * loss, any persistence id may have lost its newest events, or all of its events. A Raft peer
+   * compares this number with the value that it has stored, to detect that it may have lost data.
+   *
+   * <p>The value is durable, is never reset, and does not change while the actor system runs.
+   * Throws the same exceptions as {@link #open}.
    */
   public static long lastLoss(ClassicActorSystemProvider system) {
     open(system);
@@ -187,8 +203,8 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Whether the {@link #lastLoss} awaits {@link #acceptLoss}. May block like {@link
-   * #hasEverStored}.
+   * Returns true if the journal has lost acknowledged writes (see {@link #lastLoss}) and {@link
+   * #acceptLoss} has not been called since. Blocks while the WAL is being reopened after a failure.
    */
   public static boolean hasUnacceptedLoss(ClassicActorSystemProvider system) {
     return lastLoss(system) != 0
@@ -196,23 +212,34 @@ public final class WalExtension implements Extension {
   }
 
   /**
-   * Lets ordinary persistent actors recover from the events that the {@link #lastLoss} has left.
-   * Blocks. Throws the same exceptions as {@link #open}.
+   * Accepts the most recent loss of acknowledged writes (see {@link #lastLoss}), so that persistent
+   * actors other than Raft peers can recover from the remaining events. Until the loss is accepted,
+   * their recovery fails. This method blocks, and throws the same exceptions as {@link #open}.
    *
-   * @throws CompletionException if the journal can't be written
+   * @throws CompletionException if the journal cannot be written
    */
   public static void acceptLoss(ClassicActorSystemProvider system) {
     open(system);
     ID.get(system).wal.use(Wal::acceptLoss).join();
   }
 
-  /** A scan of the sealed segments, which repairs what it can; empty if the WAL is not used. */
+  /**
+   * Returns a scan that verifies the checksums of all segment files except the newest, or empty if
+   * the actor system does not use the WAL. If the records that are still needed in a corrupt
+   * segment are readable, the scan repairs the log by copying these records and removing the
+   * segment.
+   *
+   * @param onRepaired receives a description of each corruption that has been repaired
+   */
   public static Optional<FileScan> scrub(
       ClassicActorSystemProvider system, Consumer<String> onRepaired) {
     return ifUsed(system).map(wal -> wal.scrub().scan(onRepaired));
   }
 
-  /** Moves the remaining events to new files, and deletes all older files. Blocks. */
+  /**
+   * Removes deleted events from the disk, by copying the remaining events to new files and deleting
+   * all older files. This method blocks. It does nothing if the actor system does not use the WAL.
+   */
   public static void eraseDeleted(ClassicActorSystemProvider system) throws IOException {
     var wal = ifUsed(system);
     if (wal.isPresent()) {
@@ -222,13 +249,18 @@ public final class WalExtension implements Extension {
 
   /**
    * Returns the space of deleted events to the file system now, instead of keeping it for later
-   * writes. It copies fewer bytes than it frees. Blocks.
+   * writes. Only segment files that are less than half full are rewritten, so this method copies
+   * fewer bytes than it frees. This method blocks.
    */
   public static void freeSpace(ClassicActorSystemProvider system) {
     ifUsed(system).ifPresent(wal -> wal.scrub().freeSpace());
   }
 
-  /** The persistence ids that have events. May block like {@link #hasEverStored}. */
+  /**
+   * Returns the range of stored sequence numbers for each persistence id that has events that are
+   * not deleted. The map is empty if the actor system does not use the WAL. Blocks while the WAL is
+   * being reopened after a failure.
+   */
   public static Map<String, StoredEvents> stored(ClassicActorSystemProvider system) {
     return ifUsed(system).map(Wal::stored).orElse(Map.of());
   }
@@ -241,7 +273,10 @@ public final class WalExtension implements Extension {
     return Optional.of(ID.get(system).wal.use(CompletableFuture::completedFuture).join());
   }
 
-  /** Why the journal is unavailable; empty if it works, or if the actor system does not use it. */
+  /**
+   * Returns the reason why the journal is unavailable, or empty if the journal works or the actor
+   * system does not use it.
+   */
   public static Optional<String> problem(ClassicActorSystemProvider system) {
     if (!system.classicSystem().hasExtension(ID)) {
       return Optional.empty();
@@ -266,17 +301,24 @@ public final class WalExtension implements Extension {
     return extension;
   }
 
-  /** Runs an operation on the WAL. Every exception becomes a failed future. */
+  /**
+   * Starts an operation on the WAL. Any exception is returned as a failed future instead of being
+   * thrown.
+   */
   <T> CompletableFuture<T> start(Function<Wal, CompletableFuture<T>> operation) {
     try {
       return openFailure == null ? wal.use(operation) : CompletableFuture.failedFuture(openFailure);
     } catch (Exception e) {
-      // A serializer in Scala can throw checked exceptions that it does not declare.
+      // Catch checked exceptions too, because a serializer written in Scala can throw them without
+      // declaring them.
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  /** Like {@link #start}, with a future of Scala. */
+  /**
+   * Starts an operation like {@link #start}, but returns a Scala future, as Pekko's journal API
+   * requires.
+   */
   <T> Future<T> use(Function<Wal, CompletableFuture<T>> operation) {
     Promise<T> promise = Promise.apply();
     start(operation)

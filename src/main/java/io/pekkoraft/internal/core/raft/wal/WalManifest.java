@@ -10,16 +10,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The file that lists the segments of a journal, and how far each is known to be on disk. The
- * segments alone can't show that the end of the log is lost: a shortened log is a valid log.
+ * The content of the file {@code journal.manifest}, which lists the segment files of the embedded
+ * journal's write-ahead log and records how far each segment is known to be on disk. Without the
+ * manifest, the journal could not detect that acknowledged writes are missing from the end of the
+ * log, because a truncated log is still a valid log.
  *
- * @param format the version of the format of all files of the journal
+ * @param format the format version of all files of the journal
  * @param journalId a random number that identifies the journal
- * @param segments the oldest first. The newest segment may continue after its recorded end
- * @param lastLoss a random number that changes whenever the journal finds that it has lost the end
- *     of its log; 0 if that has never happened
- * @param acceptedLoss the last value of {@code lastLoss} that an operator has accepted for ordinary
- *     persistent actors
+ * @param segments the segments, oldest first. The newest segment may contain further batches after
+ *     its recorded end, because the manifest is not updated on every write
+ * @param lastLoss a random number that changes whenever the journal finds acknowledged writes
+ *     missing from the end of its log, or 0 if that has never happened
+ * @param acceptedLoss the last value of {@code lastLoss} that an operator has accepted. While the
+ *     two values differ, persistent actors other than Raft peers cannot recover
  */
 record WalManifest(
     int format, long journalId, List<Extent> segments, long lastLoss, long acceptedLoss) {
@@ -29,7 +32,10 @@ record WalManifest(
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** The byte positions of a segment, from {@code start} to {@code end} (exclusive). */
+  /**
+   * The part of the log that the segment {@code number} is known to contain, from the byte position
+   * {@code start} to {@code end} (exclusive). Byte positions are counted across all segments.
+   */
   record Extent(long number, long start, long end) {}
 
   WalManifest {
@@ -41,10 +47,10 @@ record WalManifest(
   }
 
   /**
-   * Reads the manifest of a directory; empty if there is none.
+   * Reads the manifest of a journal directory, or returns empty if the directory has no manifest.
    *
-   * @throws ChecksummedFile.Damaged if its checksum is wrong
-   * @throws WalException.NotOpened if the journal has another format
+   * @throws ChecksummedFile.Damaged if the manifest's checksum is wrong
+   * @throws WalException.NotOpened if the journal has an unsupported format version
    */
   static Optional<WalManifest> read(Path directory) throws IOException {
 
@@ -77,7 +83,10 @@ record WalManifest(
     new ChecksummedFile(directory.resolve(FILE)).write(JSON.writeValueAsString(this));
   }
 
-  /** The newest segment; in a new journal, an empty extent before the first segment. */
+  /**
+   * Returns the extent of the newest segment. For a new journal without segments, returns an empty
+   * extent with the number 0, which precedes the first segment.
+   */
   Extent newest() {
     return segments.isEmpty() ? new Extent(0, 0, 0) : segments.get(segments.size() - 1);
   }

@@ -5,16 +5,20 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
- * Receives counts and durations of the journal's writes, for a metrics library. {@link #synced} and
- * {@link #failed} are called on the writing thread, so they must not block. If one of the two
- * methods throws, neither is called again until the journal is opened again.
+ * Receives measurements of the embedded journal's write-ahead log (WAL), and passes them to a
+ * metrics library such as Micrometer.
+ *
+ * <p>{@link #synced} and {@link #failed} are called on the thread that writes the log, so they must
+ * not block. If either method throws an exception, neither is called again until the journal is
+ * reopened.
  */
 public interface WalMetrics {
-  /** Ignores all measurements. */
+  /** An implementation that ignores all measurements. */
   WalMetrics NONE = new WalMetrics() {};
 
   /**
-   * Creates the metrics of a journal. Implementations need a public constructor without parameters.
+   * Creates the {@link WalMetrics} of a journal. An implementation is instantiated through
+   * reflection, so it needs a public no-argument constructor.
    */
   interface Factory {
     /** Creates the metrics of the actor system's journal. */
@@ -25,8 +29,8 @@ public interface WalMetrics {
    * Called after a batch of writes has been written and synced.
    *
    * @param writes the number of writes in the batch
-   * @param bytes their total size, in bytes
-   * @param duration the time for writing and syncing the batch
+   * @param bytes the total size of these writes, in bytes
+   * @param duration the time it took to write and sync the batch
    */
   default void synced(int writes, long bytes, Duration duration) {}
 

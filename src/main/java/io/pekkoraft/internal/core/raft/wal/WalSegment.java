@@ -6,9 +6,15 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * A file of the journal's log. A <em>byte position</em> is an offset in the whole log, counted
- * across all segments. A file that is reused for a later segment gets new positions. Below, {@code
- * format:8} is a field of 8 bytes, and {@code 0:4} is 4 bytes of zeros.
+ * One segment of the embedded journal's write-ahead log. The log is split into segment files so
+ * that the space of deleted events can be reclaimed by removing whole files. An instance holds the
+ * segment's header and tracks how much of the file is written and still needed.
+ *
+ * <p>A <em>byte position</em> is an offset in the whole log, counted across all segments. A file
+ * that is reused for a later segment is assigned new positions.
+ *
+ * <p>A file consists of a header followed by batches of records (see {@link BatchFormat}). In the
+ * following layout, {@code format:8} is a field of 8 bytes, and {@code 0:4} is 4 bytes of zeros.
  *
  * <pre>
  * file    header  batch  batch ...
@@ -27,20 +33,22 @@ final class WalSegment {
   private final Header header;
 
   /**
-   * The total size of this segment's records that are still needed, as {@link SegmentedLog} defines
-   * it. Changed under the monitor of the {@link EventIndex}.
+   * The total size in bytes of this segment's records that are still needed, mainly events that
+   * have been neither deleted nor copied to a newer segment (see {@link SegmentedLog}). The value
+   * is changed only while the monitor of the {@link EventIndex} is held.
    */
   private volatile long neededBytes;
 
-  /** The position after the last batch that is on disk. */
+  /** The byte position after this segment's last batch that is on disk. */
   private volatile long end;
 
   /**
    * The header at the beginning of a segment's file.
    *
-   * @param journalId a random number, the same in all files of a journal
-   * @param number the number of the segment; the first segment of a journal has the number 1
-   * @param start the position of the file's first byte
+   * @param journalId a random number that identifies the journal, and is the same in all of its
+   *     files
+   * @param number the number of the segment. The first segment of a journal has the number 1
+   * @param start the byte position of the file's first byte in the whole log
    */
   record Header(long journalId, long number, long start) {
     ByteBuffer encode() {
@@ -53,7 +61,10 @@ final class WalSegment {
       return out.putInt(checksum(out.array())).putInt(0).flip();
     }
 
-    /** Decodes the header at the beginning of a file's content; empty if there is no valid one. */
+    /**
+     * Decodes the header at the beginning of a file's content, or returns empty if the content does
+     * not begin with a valid header.
+     */
     static Optional<Header> decode(ByteBuffer content) {
       if (content.limit() < HEADER_BYTES) {
         return Optional.empty();
@@ -92,7 +103,10 @@ final class WalSegment {
     return end;
   }
 
-  /** Notes that the batches before this offset of the file are on disk. */
+  /**
+   * Moves the end of this segment to the given file offset. All batches before that offset must be
+   * on disk.
+   */
   void extendTo(int offset) {
     end = start() + offset;
   }

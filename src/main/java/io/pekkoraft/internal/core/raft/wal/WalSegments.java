@@ -4,7 +4,11 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** The segments of a journal's log, ordered by the byte position at which each starts. */
+/**
+ * The segments (files) of the embedded journal's write-ahead log, ordered by the byte position at
+ * which each segment starts. A byte position is an offset in the whole log, counted across all
+ * segments.
+ */
 final class WalSegments {
   private final ConcurrentSkipListMap<Long, WalSegment> byStart = new ConcurrentSkipListMap<>();
 
@@ -16,12 +20,12 @@ final class WalSegments {
     byStart.values().retainAll(Set.copyOf(kept));
   }
 
-  /** The segment that contains the given byte position. */
+  /** Returns the segment that contains the given byte position. */
   WalSegment containing(long bytePosition) {
     return byStart.floorEntry(bytePosition).getValue();
   }
 
-  /** All segments, the oldest first. */
+  /** Returns all segments, oldest first. */
   Collection<WalSegment> all() {
     return byStart.values();
   }
@@ -30,7 +34,10 @@ final class WalSegments {
     return byStart.lastEntry().getValue();
   }
 
-  /** All segments except the newest. */
+  /**
+   * Returns the sealed segments, to which nothing is appended anymore. These are all segments
+   * except the newest.
+   */
   Collection<WalSegment> sealed() {
     return byStart.headMap(byStart.lastKey()).values();
   }

@@ -5,10 +5,10 @@ import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import java.nio.file.Path;
 
 /**
- * The settings of the WAL that concern files.
+ * The settings for the files of the embedded journal's write-ahead log (WAL).
  *
  * @param directory the absolute path of the directory that contains the journal's files
- * @param segmentBytes the size of a segment, in bytes
+ * @param segmentBytes the size of a segment file, in bytes
  */
 record WalSettings(Path directory, int segmentBytes) {
 
@@ -17,9 +17,9 @@ record WalSettings(Path directory, int segmentBytes) {
   }
 
   /**
-   * Reads the settings.
+   * Reads the settings from the configuration.
    *
-   * @param config the section {@code pekko-raft}
+   * @param config the {@code pekko-raft} section of the configuration
    */
   static WalSettings of(Config config) {
     return new WalSettings(

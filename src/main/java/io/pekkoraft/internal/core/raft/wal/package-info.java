@@ -1,10 +1,14 @@
 /**
- * The embedded journal: a plugin for Pekko Persistence. The events of all persistent actors of an
- * actor system are appended to one write-ahead log, which is split into segment files. Waiting
- * writes are committed in one batch, with one sync (group commit).
+ * The embedded journal, a Pekko Persistence plugin ({@code pekko-raft.local-journal}) that stores
+ * events on the node's local disk and does not replicate them. By default, Raft peers persist their
+ * term, vote and log entries in this journal.
  *
- * <p>A write is acknowledged once it is on disk. Missing or damaged events are reported as errors.
+ * <p>The events of all persistent actors in an actor system that use the plugin are appended to one
+ * write-ahead log (WAL), which is split into segment files. Writes that are waiting at the same
+ * time are written as one batch, with one sync (group commit). A write is acknowledged once it is
+ * on disk. Missing or corrupt events are reported as errors.
  *
- * <p>Implements no part of Raft.
+ * <p>This package implements no part of the Raft algorithm. Here, "log" means the write-ahead log,
+ * not a Raft log.
  */
 package io.pekkoraft.internal.core.raft.wal;

@@ -17,12 +17,18 @@ import java.util.Optional;
 import org.slf4j.event.Level;
 
 /**
- * Computes digests of this peer's state, so that the leader can detect state divergence. A digest
- * is always computed right after a no-op entry: all peers apply the no-op at the same index, so
- * their states must be equal at that point.
+ * Computes digests (hashes) of this peer's state machine state, so that the leader can detect peers
+ * whose states have diverged, for example because a command handler is not deterministic. This
+ * feature runs on every peer, and {@link LeaderDigests} compares the results on the leader.
+ *
+ * <p>A digest is always computed right after a no-op entry has been applied. All peers apply the
+ * no-op at the same index, so their states must be equal at that point.
  */
 public final class ConsistencyCheck implements PeerFeature {
-  /** Larger states are not compared, because each comparison reads the whole state on each peer. */
+  /**
+   * The maximum size of a state for which a digest is computed. Larger states are not compared,
+   * because each comparison reads the whole state on each peer.
+   */
   private static final long MAX_STATE_BYTES = 32 << 20;
 
   private final PeerContext context;
@@ -33,13 +39,19 @@ public final class ConsistencyCheck implements PeerFeature {
   private Optional<PeerId> leader = Optional.empty();
   private boolean digesting;
 
-  /** The digest of the timers at the index whose state is being digested. */
+  /**
+   * The digest of the state machine's scheduled timers, taken at the log index for which the state
+   * digest is being computed.
+   */
   private long timersDigest;
 
-  /** Whether an entry that may change the state has been applied since the last no-op. */
+  /** True if an entry that may change the state has been applied since the last no-op. */
   private boolean stateChanged;
 
-  /** Whether this peer, as leader, has appended a no-op that it has not applied yet. */
+  /**
+   * True if this peer, as the leader, has appended a no-op for a comparison and has not applied a
+   * no-op since.
+   */
   private boolean noOpPending;
 
   private long checkedAtNanos;
@@ -58,7 +70,10 @@ public final class ConsistencyCheck implements PeerFeature {
     this.checkedAtNanos = context.nanoTime();
   }
 
-  /** Sends each digest to the leader. On the leader, {@link LeaderDigests} handles the message. */
+  /**
+   * Adds the handler that sends each computed digest to the leader. On the leader itself, the
+   * handler of {@link LeaderDigests} takes precedence.
+   */
   @Override
   public void addHandlers(Handlers handlers) {
     handlers.add(
@@ -73,7 +88,11 @@ public final class ConsistencyCheck implements PeerFeature {
     this.leader = leader;
   }
 
-  /** Records an applied entry. After a no-op, starts to compute a digest if checks are on. */
+  /**
+   * Records whether the applied entry may have changed the state. After a no-op, starts to compute
+   * a digest, unless a digest is already being computed or the no-op is far behind the commit
+   * index.
+   */
   @Override
   public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
     if (entry.kind() != LogEntry.Kind.NO_OP) {
@@ -108,15 +127,19 @@ public final class ConsistencyCheck implements PeerFeature {
   }
 
   /**
-   * Whether {@code index} is close to the commit index. This keeps a peer that replays a long log
-   * after its start from computing a digest at every old no-op.
+   * Returns true if {@code index} is close to the commit index. This check keeps a peer that
+   * replays a long log after its start from computing a digest at every old no-op.
    */
   private boolean isNearCommitIndex(LogIndex index) {
     return state.log().committed().value() - index.value()
         <= context.settings().limits().maxApplyBatch();
   }
 
-  /** Returns the digest of state and timers; empty if the state has none. */
+  /**
+   * Records that the computation of a digest has completed, and returns the message for the leader,
+   * which combines the digests of the state and the timers. Returns empty if no digest of the state
+   * could be computed, for example because the state is too large.
+   */
   Optional<StateDigestReply> completed(SnapshotProgress.Digested result) {
     digesting = false;
     return result.digest().stream()
@@ -128,9 +151,9 @@ public final class ConsistencyCheck implements PeerFeature {
   }
 
   /**
-   * Whether the leader has to append a no-op so that the states can be compared after it. The
-   * previous no-op must have been applied; otherwise the log of a leader without a quorum would
-   * keep growing.
+   * Returns true if the leader should append a no-op to trigger the next comparison, because the
+   * state may have changed and the check interval has elapsed. The previous no-op must have been
+   * applied, because otherwise the log of a leader without a quorum would keep growing.
    */
   boolean isDue() {
     return stateChanged

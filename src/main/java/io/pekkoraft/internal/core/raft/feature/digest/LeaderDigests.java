@@ -13,9 +13,10 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.List;
 
 /**
- * The leader's part in the comparison of states. The leader appends a no-op from time to time,
- * after which each peer computes a digest ({@link ConsistencyCheck}). The leader compares the
- * digests, and publishes an event if a follower's state differs from its own.
+ * The leader's part in detecting peers whose state machine states have diverged. The leader
+ * periodically appends a no-op entry, and each peer computes a digest (a hash) of its state after
+ * applying that entry; see {@link ConsistencyCheck}. The leader compares the digests, and publishes
+ * {@link RaftEvent.StateDiverged} if a follower's state differs from the leader's state.
  */
 public final class LeaderDigests implements PeerFeature {
   private final PeerContext context;
@@ -67,7 +68,10 @@ public final class LeaderDigests implements PeerFeature {
     }
   }
 
-  /** The followers whose state differs from the leader's after the same entries. */
+  /**
+   * Returns an entry for each current follower whose state differed from the leader's state in the
+   * latest comparison.
+   */
   public List<Difference> differences() {
     return comparison.differences().stream()
         .filter(difference -> replicator.followers().contains(difference.follower()))

@@ -9,8 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Compares the state digests of a leader and its followers after the same entry. Digests may arrive
- * late, in any order, or not at all.
+ * Compares the state digests (hashes of the state machine's state) that a leader and its followers
+ * have computed after applying the same log entry, and remembers which followers differ from the
+ * leader. {@link LeaderDigests} passes the digests to this class. Digests may arrive late, in any
+ * order, or not at all.
  */
 public final class StateDigestComparison {
   private static final int MAX_INDEXES = 4;
@@ -33,9 +35,11 @@ public final class StateDigestComparison {
   }
 
   /**
-   * Adds a peer's digest of its state after the entry at {@code index}.
+   * Adds a peer's digest of its state after the entry at {@code index}, and makes the comparisons
+   * that have become possible.
    *
-   * @return the followers whose state differs now and did not before
+   * @return the differences that this call has newly detected. A follower that is already known to
+   *     differ is not included again
    */
   public List<Difference> add(PeerId peer, LogIndex index, long digest) {
     digests.computeIfAbsent(index, first -> new TreeMap<>()).put(peer, digest);

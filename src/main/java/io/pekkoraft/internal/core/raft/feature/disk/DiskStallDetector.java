@@ -12,16 +12,23 @@ import io.pekkoraft.internal.core.raft.rules.election.MailboxClock;
 import java.time.Duration;
 
 /**
- * Detects that the peer's own disk is stalled: a write has taken longer than {@code disk-timeout}.
- * The timer is not restarted for each write, because most writes end long before it expires.
+ * Detects that the peer's own disk is stalled, which means that a journal write has been pending
+ * for longer than the setting {@code disk-timeout}. While the disk is stalled, the peer neither
+ * campaigns nor leads.
  *
- * <p>The time by which the timer is late does not count: the JVM was paused or its threads were
- * busy, so the write may not have been waiting for the disk.
+ * <p>A timer checks the pending write periodically. The timer is not restarted for each write,
+ * because most writes complete long before it expires. If the timer fires late, the delay is not
+ * counted against the write: the JVM was paused or its threads were busy, so the write may not have
+ * been waiting for the disk.
  */
 public final class DiskStallDetector implements PeerFeature {
   private static final SelfMessage CHECK = new SelfMessage.CheckDisk();
 
-  /** More than the six times that a write and its confirmation wait for a thread. */
+  /**
+   * The number of times that the timer fires during one disk timeout. A write and its confirmation
+   * wait for a thread six times in total. The timer must fire more often than that, so that when
+   * threads are scarce, its accumulated delays cover the delays of the write.
+   */
   private static final int CHECKS_PER_TIMEOUT = 10;
 
   private final PeerContext context;
@@ -30,19 +37,27 @@ public final class DiskStallDetector implements PeerFeature {
   private final long timeoutNanos;
   private final MailboxClock clock;
 
-  /** False if the journal works in real time while a test moves the peer's clock. */
+  /**
+   * True if the duration of a write can be measured. False in a test that advances the peer's clock
+   * manually while the journal runs in real time.
+   */
   private final boolean isMeasurable;
 
   private boolean isTimerRunning;
   private boolean isStalled;
 
-  /** When the stalled write started, in nanoseconds. */
+  /** The time at which the stalled write started, in nanoseconds. */
   private long stalledWriteStart;
 
-  /** The number of the last durable event that this detector has seen. */
+  /**
+   * The number of the last durable journal event that this detector has seen. A change of this
+   * number shows that a write has completed.
+   */
   private long lastDurableEvent;
 
-  /** The further time that the current write has been given because the timer was late. */
+  /**
+   * The extra time that the current write is allowed because the timer fired late, in nanoseconds.
+   */
   private long extensionNanos;
 
   public DiskStallDetector(PeerContext context, PeerState state, PeerEventWriter persistence) {
@@ -63,13 +78,19 @@ public final class DiskStallDetector implements PeerFeature {
     handlers.add(CheckDisk.class, timer -> check());
   }
 
-  /** A peer with a stalled disk could not store its vote, or its entries as the leader. */
+  /**
+   * Forbids campaigning and leading while the disk is stalled, because the peer could not store its
+   * vote as a candidate, or its entries as the leader.
+   */
   @Override
   public boolean forbids(Action action) {
     return isStalled && (action == Action.CAMPAIGN || action == Action.LEAD);
   }
 
-  /** Starts the timer if a write is in progress and the timer is not running yet. */
+  /**
+   * Clears the stall if a write has completed. Starts the timer if a write is in progress and the
+   * timer is not running yet.
+   */
   @Override
   public void onWriteProgress() {
     if (persistence.lastDurableEvent() != lastDurableEvent) {
@@ -89,9 +110,9 @@ public final class DiskStallDetector implements PeerFeature {
   }
 
   /**
-   * Handles the timer's message.
+   * Checks, when the timer fires, whether the pending write has exceeded the timeout.
    *
-   * @return whether the disk has just been found to be stalled
+   * @return true if this call has newly detected that the disk is stalled
    */
   boolean check() {
     isTimerRunning = false;
@@ -100,7 +121,8 @@ public final class DiskStallDetector implements PeerFeature {
       return false;
     }
     var writingNanos = persistence.writingFor().toNanos();
-    // The timer may have become late before this write began.
+    // Limit the extension to the age of the write, because part of the timer's delay may have
+    // occurred before this write began.
     extensionNanos = Math.min(extensionNanos + timerDelayNanos, writingNanos);
     var remainingNanos = timeoutNanos + extensionNanos - writingNanos;
     if (remainingNanos > 0) {

@@ -9,8 +9,9 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiskNearlyFull;
 
 /**
- * Tells the leader that this follower's disk is nearly full, so that the leader can apply the rules
- * of {@link FullDisks}. A report may be lost, so the follower repeats it with each heartbeat.
+ * Reports to the leader that this follower's disk is nearly full, so that the leader can react as
+ * described in {@link FullDisks}. A report may be lost, so the follower repeats it for each {@code
+ * AppendEntries} that it receives, including heartbeats.
  */
 public record FullDiskReports(PeerContext context, PeerState state, Outbox outbox)
     implements PeerFeature {

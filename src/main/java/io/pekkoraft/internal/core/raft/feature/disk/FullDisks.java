@@ -16,15 +16,27 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The leader's rules for nearly full disks. While a quorum has room, full followers get no entries
- * and a full leader transfers leadership. Otherwise the group's writer refuses all but deletions,
- * and the full followers get entries again, because only those deletions free their disks.
+ * Decides how a leader reacts when its own disk or the disk of a follower is nearly full. This
+ * feature applies to state machines that keep their data on disk, such as that of the event store.
+ * Followers report their disks through {@link FullDiskReports}.
+ *
+ * <p>While the peers with free space form a quorum, the leader stops sending entries to followers
+ * with a full disk, and transfers leadership if its own disk is full. Without such a quorum, the
+ * group's writer (the event store's actor that proposes all writes) rejects everything except
+ * deletions. The followers with a full disk then receive entries again, because only those
+ * deletions can free their disks.
  */
 public final class FullDisks implements PeerFeature {
-  /** A follower has room again when it has not repeated its report for this many heartbeats. */
+  /**
+   * The number of heartbeats after which a follower's report of a full disk expires. If the
+   * follower has not repeated the report by then, it is assumed to have free space again.
+   */
   private static final int VALID_HEARTBEATS = 20;
 
-  /** The heartbeats between two transfers, because a transfer that fails delays all commands. */
+  /**
+   * The minimum number of heartbeats between two attempts to transfer leadership. Attempts are
+   * spaced out because a transfer that fails delays all commands.
+   */
   private static final int TRANSFER_BACKOFF_HEARTBEATS = 200;
 
   private final PeerContext context;
@@ -59,7 +71,10 @@ public final class FullDisks implements PeerFeature {
     }
   }
 
-  /** Expires the reports of the followers, and transfers leadership if the own disk is full. */
+  /**
+   * Expires the followers' reports that have not been repeated. Starts a leadership transfer if the
+   * leader's own disk is full and a quorum still has free space.
+   */
   @Override
   public void onHeartbeat() {
     remainingHeartbeats.replaceAll((follower, heartbeats) -> heartbeats - 1);
@@ -83,7 +98,7 @@ public final class FullDisks implements PeerFeature {
             .isAtLeast(state.log().committed().max(replicator.firstOwnIndex()));
   }
 
-  /** Whether no peer is known to have a full disk. */
+  /** Returns true if no peer is known to have a full disk. */
   private boolean isEmpty() {
     return remainingHeartbeats.isEmpty() && !context.isDiskFull();
   }
@@ -92,7 +107,10 @@ public final class FullDisks implements PeerFeature {
     return peer.equals(state.id()) ? context.isDiskFull() : remainingHeartbeats.containsKey(peer);
   }
 
-  /** The full voters if a write would need one of them; otherwise empty. */
+  /**
+   * Returns the voters with a full disk if no quorum can be formed without them, in which case
+   * writes must be rejected. Otherwise returns an empty set.
+   */
   public SortedSet<PeerId> blockingWrites() {
     var full = new TreeSet<PeerId>();
     if (!isEmpty() && !hasQuorumWithRoom()) {

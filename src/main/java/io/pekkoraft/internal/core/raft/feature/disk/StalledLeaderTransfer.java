@@ -7,9 +7,10 @@ import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckDisk;
 
 /**
- * Transfers leadership as soon as the leader's disk is stalled. The followers could still commit
- * without that disk, but the leader would have to reject commands once too many entries wait for
- * it.
+ * Starts a leadership transfer as soon as the {@link DiskStallDetector} finds that the leader's own
+ * disk has stopped completing writes. The followers could still commit entries without the leader's
+ * disk, but the leader would have to reject commands once too many entries are waiting to be
+ * written.
  */
 public record StalledLeaderTransfer(
     DiskStallDetector detector, TransferTargets successors, LeadershipTransfer transfer)

@@ -12,10 +12,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Starts an election early when the leader's process has stopped, for example after a crash. In the
- * paper, the followers would wait for a whole election timeout. Here a follower asks its node's
- * failure detector to watch the leader. If the leader may only be slow or disconnected, the
- * follower still relies on its election timer.
+ * Makes a follower start an election early when the leader's process has stopped, for example after
+ * a crash.
+ *
+ * <p>In the Raft paper, the followers would wait for a whole election timeout. Here a follower asks
+ * its node's failure detector to watch the leader. When the detector reports that the leader has
+ * certainly stopped, the follower waits until its lease promise (its promise to the leader not to
+ * vote for a limited time) has expired, and then shortens its timeout through {@link
+ * StaggeredElection}. If the leader may only be slow or disconnected, the follower still relies on
+ * its normal election timer.
  */
 public final class LeaderWatch implements PeerFeature {
   private final PeerContext context;
@@ -25,13 +30,17 @@ public final class LeaderWatch implements PeerFeature {
   private Optional<Watched> watched = Optional.empty();
 
   /**
-   * @param uid identifies the leader's process. A different uid means that the node was restarted,
-   *     so that its peer no longer leads
+   * The leader that this follower is watching.
+   *
+   * @param uid identifies the leader's process. A different uid means that the leader's node was
+   *     restarted, so that the peer on that node no longer leads
    */
   private record Watched(PeerId leader, long uid) {}
 
   /**
-   * @param forgetLeader makes this peer a follower that knows no leader
+   * Creates the watch for a follower.
+   *
+   * @param forgetLeader makes this peer a follower that has no known leader
    */
   public LeaderWatch(
       PeerContext context,
@@ -77,8 +86,9 @@ public final class LeaderWatch implements PeerFeature {
   }
 
   /**
-   * The report may have been deferred until the end of a lease promise, and the leader's node may
-   * have answered again meanwhile. The failure detector is therefore asked once more.
+   * Returns true if {@code report} is about the watched leader and is still accurate. The report
+   * may have been deferred until the lease promise expired, and the leader's node may have answered
+   * again in the meantime. The failure detector is therefore asked once more.
    */
   private boolean hasLeaderStopped(PeerDown report) {
     return watched.equals(Optional.of(new Watched(report.peer(), report.uid())))

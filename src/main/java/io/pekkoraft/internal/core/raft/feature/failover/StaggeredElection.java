@@ -13,22 +13,26 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Shortens the election timeout when all voters learn at the same time that they have no leader: in
- * a new group, and after the leader's process has stopped. To avoid a split vote, the voters become
- * candidates one after the other. Their order depends on the group's name, so that no single node
+ * Shortens the election timeout when all voters learn at about the same time that they have no
+ * leader: in a new group, and after the leader's process has stopped.
+ *
+ * <p>To avoid a split vote, each voter waits for a different time, so that the voters become
+ * candidates one after the other. The order depends on the group's name, so that no single node
  * becomes the leader of all groups.
  */
 public record StaggeredElection(
     PeerContext context, PeerState state, LeaderContact leaderContact, ElectionTimer timer) {
   /**
-   * How much later than this peer another voter is expected to notice that a process has stopped.
+   * The maximum expected delay between this peer and another voter noticing that the leader's
+   * process has stopped.
    */
   private static final Duration MAX_DETECTION_DELAY = Duration.ofMillis(100);
 
   /**
-   * Shortens the first timeout of the only voter, and that of a voter of a new group. The first
-   * candidate of a new group waits for half of the minimum timeout: if there is a leader after all,
-   * its next message can arrive in this time.
+   * Shortens the first election timeout after the peer has started, if the peer is the only voter
+   * or is a voter of a new group. The only voter starts an election immediately. In a new group,
+   * the first candidate waits for half of the minimum timeout, so that if there is a leader after
+   * all, that leader's next message can arrive in time.
    */
   public void shortenFirstTimeout() {
     var voters = state.configuration().voters();
@@ -41,8 +45,9 @@ public record StaggeredElection(
   }
 
   /**
-   * Shortens the timeout after the leader's process has stopped. The first candidate waits only
-   * until the other voters have noticed the stop, because until then they refuse pre-votes.
+   * Shortens the election timeout after the leader's process has stopped. The first candidate waits
+   * only as long as the other voters need to notice the stop, because until then they reject
+   * pre-votes.
    */
   void shortenTimeoutAfterStopOf(PeerId leader) {
     var candidates = new TreeSet<>(state.configuration().voters());
@@ -67,10 +72,11 @@ public record StaggeredElection(
   }
 
   /**
-   * Returns how many of {@code eligibleVoters} become candidates before {@code self}: all of them
-   * if {@code self} is not eligible.
+   * Returns the position of {@code self} in the order of candidates, that is, how many of {@code
+   * eligibleVoters} become candidates before it. If {@code self} is not eligible, returns the
+   * number of eligible voters.
    *
-   * @param eligibleVoters the voters, except the former leader if it is down
+   * @param eligibleVoters the voters, except for the former leader if it is down
    */
   public static int place(String group, SortedSet<PeerId> eligibleVoters, PeerId self) {
     if (!eligibleVoters.contains(self)) {

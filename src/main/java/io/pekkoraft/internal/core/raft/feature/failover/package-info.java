@@ -1,5 +1,5 @@
 /**
- * Elects a leader sooner than the election timeout would, if the peers know that there is none: in
- * a new group, and after the process of the leader has stopped.
+ * Elects a leader sooner than the election timeout would allow, in the cases where the peers know
+ * that the group has no leader: when the group is new, and after the leader's process has stopped.
  */
 package io.pekkoraft.internal.core.raft.feature.failover;

@@ -10,25 +10,35 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Transfers leadership if a leader's actor {@linkplain LeaderActorFailures keeps failing} on this
- * node. A follower that has reported such failures itself is not chosen. So if the actor fails on
- * every node, leadership stays with the last one, which goes on restarting the actor.
+ * Transfers leadership if a leader's actor (an application actor that runs on the leader's node)
+ * {@linkplain LeaderActorFailures keeps failing} on this node.
  *
- * <p>The exception is a follower whose failures are older than a successful run on this node. Their
- * cause may have been an outage that affected all nodes and has ended. If the actor fails on that
- * follower again, its failures are the newer ones, so leadership does not rotate.
+ * <p>A follower that has reported such failures on its own node is not chosen as the transfer
+ * target. If the actor fails on every node, leadership therefore stays with the last node that was
+ * tried, which keeps restarting the actor.
+ *
+ * <p>The exception is a follower whose failures are older than a successful run of the actor on
+ * this node. Those failures may have been caused by an outage that affected all nodes and is now
+ * over. If the actor fails on that follower again, the follower's failures are newer than the
+ * successful run, so leadership does not rotate endlessly.
  */
 public final class FailingActorTransfer implements PeerFeature {
-  /** The request of a follower expires if it is not repeated for this many heartbeats. */
+  /**
+   * The number of heartbeats after which a follower's {@link AvoidAsLeader} request expires if the
+   * follower does not repeat it.
+   */
   private static final int VALID_HEARTBEATS = 20;
 
-  /** The heartbeats between two transfers, because a transfer that fails delays all commands. */
+  /**
+   * The minimum number of heartbeats between two attempts to transfer leadership. Attempts are
+   * spaced out because a transfer that fails delays all commands.
+   */
   private static final int TRANSFER_BACKOFF_HEARTBEATS = 200;
 
   private final LeaderActorFailures failures;
   private final LeaderParts leader;
 
-  /** The request of each follower to avoid. */
+  /** The followers that have asked not to be made the leader, each with its latest request. */
   private final SortedMap<PeerId, Request> avoided = new TreeMap<>();
 
   private int heartbeatsUntilTransfer;
@@ -69,7 +79,12 @@ public final class FailingActorTransfer implements PeerFeature {
     }
   }
 
-  /** A follower that has acknowledged an entry of this term has sent its request before that. */
+  /**
+   * Returns true if {@code follower} is a suitable transfer target. Among other conditions, the
+   * follower must have acknowledged an entry of this term. A follower sends {@link AvoidAsLeader}
+   * before that acknowledgement, so by then the leader normally knows whether the follower has to
+   * be avoided.
+   */
   private boolean canTakeOver(PeerId follower) {
     var replicator = leader.replicator();
     var followers = replicator.followers();

@@ -20,16 +20,22 @@ import java.util.stream.Stream;
 
 /**
  * Remembers which leader's actors keep failing on this peer's node, for example because the node
- * cannot reach a database. Their work is done nowhere while this peer leads. So a leader with such
- * an actor transfers its leadership ({@link FailingActorTransfer}), and afterwards asks the new
- * leader not to give it back.
+ * cannot reach a database. A <em>leader's actor</em> is an actor of the application that runs only
+ * on the node of the group's leader.
  *
- * <p>A follower does not run the actor, so it cannot learn that the cause has gone. Its failures
- * therefore expire after an hour. That time doubles whenever the actor fails again after an expiry,
- * so a permanent cause leads to fewer and fewer attempts.
+ * <p>While this peer leads, the work of a failing actor is not done on any node. A leader with such
+ * an actor therefore transfers its leadership ({@link FailingActorTransfer}), and afterwards asks
+ * the new leader not to transfer leadership back.
+ *
+ * <p>A follower does not run the actor, so it cannot find out that the cause has been fixed. The
+ * recorded failures therefore expire after an hour. That time doubles whenever the actor fails
+ * again after an expiry, so a permanent cause leads to increasingly rare attempts.
  */
 public final class LeaderActorFailures implements PeerFeature {
-  /** With the backoff between restarts, five failures take at least 3 seconds. */
+  /**
+   * The number of consecutive failures at which an actor is considered to keep failing. Because of
+   * the backoff between restarts, five failures take at least 3 seconds.
+   */
   private static final int MAX_FAILURES = 5;
 
   private static final Duration FIRST_EXPIRY = Duration.ofHours(1);
@@ -39,15 +45,15 @@ public final class LeaderActorFailures implements PeerFeature {
   private final Outbox outbox;
   private final SortedMap<String, Failures> byActor = new TreeMap<>();
 
-  /** The term in which this peer has last sent {@link AvoidAsLeader}. */
+  /** The term in which this peer last sent {@link AvoidAsLeader} to a leader. */
   private Term reportedIn = Term.ZERO;
 
   private long reportedAtNanos;
 
   /**
-   * The consecutive failures of one actor.
+   * The consecutive failures of one leader's actor.
    *
-   * @param expiry the time after the last failure at which the failures expire
+   * @param expiry how long after the last failure the failures expire
    */
   private record Failures(long count, LeaderActorFailed last, long lastAtNanos, Duration expiry) {}
 
@@ -80,14 +86,17 @@ public final class LeaderActorFailures implements PeerFeature {
   }
 
   /**
-   * Whether an actor keeps failing, and has also failed in the current term. Failures of earlier
-   * terms are not enough, because an operator may have corrected their cause.
+   * Returns true if a leader's actor keeps failing and has also failed in the current term.
+   * Failures in earlier terms are not enough, because an operator may have corrected their cause.
    */
   boolean isFailingInThisTerm() {
     return !byActor.isEmpty() && failingInThisTerm().findAny().isPresent();
   }
 
-  /** Whether each actor that is failing in this term has run successfully after the given term. */
+  /**
+   * Returns true if every leader's actor that is failing in the current term has run successfully
+   * on this node in a term later than {@code term}.
+   */
   boolean hasSucceededAfter(Term term) {
     return failingInThisTerm().allMatch(failed -> failed.lastSuccess().isNewerThan(term));
   }
@@ -96,14 +105,15 @@ public final class LeaderActorFailures implements PeerFeature {
     return failing().filter(failed -> failed.term().equals(state.term()));
   }
 
-  /** The last failure of each actor that keeps failing. */
+  /** Returns the last failure of each leader's actor that keeps failing. */
   private Stream<LeaderActorFailed> failing() {
     return byActor.values().stream().filter(this::keepsFailing).map(Failures::last);
   }
 
   /**
-   * Sends the request before the reply to a new leader's first message, and repeats it once in each
-   * heartbeat interval, because it may be lost.
+   * Sends {@link AvoidAsLeader} to the leader if a leader's actor keeps failing on this node. The
+   * request is sent before the reply to a new leader's first message, and is repeated at most once
+   * per heartbeat interval, because it may be lost.
    */
   @Override
   public void onPeerMessage(PeerMessage message) {

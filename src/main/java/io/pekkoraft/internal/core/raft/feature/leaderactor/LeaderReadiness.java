@@ -14,14 +14,19 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Tells the actors of a node for how long this leader is ready. It is ready once it has applied the
- * first entry of its term, and so all that earlier leaders have committed (§8), and for as long as
- * it leads and can apply entries.
+ * Lets other actors on this node find out when this leader becomes ready, and when it ceases to be
+ * ready. {@code LeaderActorSupervisor} uses this information to run an application's actor only
+ * during that period.
  *
- * <p>A message that announces the end could be missed: a peer that crashes sends none, and its
- * {@code PostStop} signal waits for a snapshot that is being written. So the leader hands out a
- * sentinel, a child actor without behavior, and others watch that. The leader stops it, and Pekko
- * does so as soon as the peer fails or is stopped.
+ * <p>A leader is ready once it has applied the first entry of its term, and with it all entries
+ * that earlier leaders have committed (§8). It stays ready for as long as it leads and can apply
+ * entries.
+ *
+ * <p>A message that announces the end of the period would be unreliable: a peer that crashes sends
+ * no message, and its {@code PostStop} signal is delayed while a snapshot is being written. The
+ * leader therefore hands out a <em>sentinel</em>, a child actor that does nothing, for other actors
+ * to watch. The leader stops the sentinel when it is no longer ready, and Pekko stops the sentinel
+ * as soon as the peer fails or is stopped.
  */
 public final class LeaderReadiness implements PeerFeature {
   private final PeerContext context;
@@ -30,7 +35,10 @@ public final class LeaderReadiness implements PeerFeature {
   private final LogIndex firstOwnIndex;
   private boolean isReady;
 
-  /** Spawned at the first request, because most groups get none. */
+  /**
+   * The child actor whose termination signals that the leader is no longer ready. It is spawned on
+   * the first {@link GetLeadership} request, because most groups never receive such a request.
+   */
   private Optional<ActorRef<Void>> sentinel = Optional.empty();
 
   public LeaderReadiness(
@@ -56,7 +64,10 @@ public final class LeaderReadiness implements PeerFeature {
     }
   }
 
-  /** Answers only while the leader is ready. Otherwise the sender waits for {@code LeaderReady}. */
+  /**
+   * Replies with the current leadership period if the leader is ready. Otherwise the request is
+   * ignored, and the sender asks again when it receives the {@code LeaderReady} event.
+   */
   private void onRequest(GetLeadership request) {
     if (isReady) {
       sentinel = sentinel.or(() -> Optional.of(spawnSentinel()));

@@ -28,14 +28,21 @@ import org.apache.pekko.pattern.StatusReply;
 import org.slf4j.event.Level;
 
 /**
- * Serves a peer's {@link NotificationBuffer} to subscribers, in any role. A poll that finds no new
- * values waits for them (long polling). The peer knows nothing else of a subscriber, so one that
- * does not poll costs nothing.
+ * Answers subscribers' polls from the peer's {@link NotificationBuffer}, which holds the values
+ * that the state machine has recently published. This feature is active in every role, so followers
+ * serve subscribers too.
+ *
+ * <p>A poll that finds no new values waits until values are published or a timer expires (long
+ * polling). The peer keeps no other state about a subscriber, so a subscriber that does not poll
+ * uses no resources.
  */
 public final class NotificationPolls implements PeerFeature {
   private static final SelfMessage EXPIRE = new SelfMessage.ExpirePolls();
 
-  /** For how long a lost notification is a problem in the status. */
+  /**
+   * How long the peer's status reports a lost notification as a problem. A notification is lost if
+   * the command took effect but its published values could not be serialized.
+   */
   private static final Duration LOSS_SHOWN_FOR = Duration.ofMinutes(10);
 
   private static final Duration LOSS_LOG_INTERVAL = Duration.ofMinutes(1);
@@ -48,20 +55,32 @@ public final class NotificationPolls implements PeerFeature {
   private final NotificationBuffer buffer;
   private final List<PollNotifications> waiting = new ArrayList<>();
 
-  /** The leader that the peer knows. */
+  /**
+   * The current leader as far as this peer knows, which may be this peer itself. Empty if no leader
+   * is known.
+   */
   private Optional<PeerId> leader = Optional.empty();
 
-  /** The buffer's {@code lastPublished} when the waiting polls were last compared with it. */
+  /**
+   * The buffer's {@code lastPublished} index at the time when the waiting polls were last checked
+   * for new values.
+   */
   private LogIndex announced = LogIndex.ZERO;
 
-  /** The last lost notification that this feature has noticed, and when it did so. */
+  /**
+   * The most recent lost notification that this feature has noticed. {@link #lastLossNanos} is the
+   * time at which the loss was noticed.
+   */
   private Optional<NotificationBuffer.Loss> lastLoss = Optional.empty();
 
   private long lastLossNanos;
   private long lossLoggedNanos;
 
   /**
-   * @param whyNotServing see {@link PeerFeature#whyNotServing}
+   * Creates the feature, and applies the configured size limit to the peer's notification buffer.
+   *
+   * @param whyNotServing supplies the explanation that is sent to a redirected subscriber if this
+   *     peer cannot serve clients; see {@link PeerFeature#whyNotServing}
    */
   public NotificationPolls(
       PeerContext context,
@@ -85,9 +104,10 @@ public final class NotificationPolls implements PeerFeature {
   }
 
   /**
-   * Admits a new subscriber, and returns the id of the group.
+   * Admits a new subscriber, and returns the id of the group, which the subscriber includes in each
+   * poll.
    *
-   * @throws SubscriptionFailed if too many subscribers wait
+   * @throws SubscriptionFailed if the maximum number of subscribers is already waiting for values
    */
   public GroupId open() {
     if (waiting.size() >= maxSubscribers()) {
@@ -104,9 +124,13 @@ public final class NotificationPolls implements PeerFeature {
     } else if (!canApply()) {
       redirect(poll);
     } else if (otherLeader().isPresent() && !leader.equals(poll.leader())) {
-      answer(poll); // The empty page names the leader, which will have the next values first.
+      // Reply with an empty page that names the leader, so that the subscriber moves to the leader,
+      // which will have the next values first.
+      answer(poll);
     } else if (waiting.size() >= 2L * maxSubscribers()) {
-      // The higher limit leaves room for admitted subscribers that were between two polls.
+      // The limit for polls is twice the limit in open(), to leave room for admitted subscribers
+      // that were between two polls, and therefore not counted, when further subscribers were
+      // admitted.
       refuse(poll, new Overloaded(tooManySubscribers()));
     } else {
       waiting.add(poll);
@@ -116,7 +140,14 @@ public final class NotificationPolls implements PeerFeature {
     }
   }
 
-  /** A subscriber that resumes has only its index, which a restored group begins far above. */
+  /**
+   * Returns true if the poll's position belongs to the log of another group with the same name, for
+   * example from before a restore.
+   *
+   * <p>Comparing the group ids is not enough, because a subscriber that resumes has kept only its
+   * log index. A restored group starts far above the indexes of the former group, so an index below
+   * that starting point (other than 0) identifies such a subscriber.
+   */
   private boolean isOfOtherLog(PollNotifications poll) {
     var after = poll.after();
     return !poll.groupId().equals(state.groupId())
@@ -150,7 +181,10 @@ public final class NotificationPolls implements PeerFeature {
     lastLoss = buffer.lastLoss();
   }
 
-  /** The recently lost notification, for the peer's status; empty if there is none. */
+  /**
+   * Returns a problem for the peer's status if a notification was lost recently, and otherwise
+   * empty.
+   */
   public Optional<Problem> problem() {
     return lastLoss
         .filter(loss -> context.nanoTime() - lastLossNanos < LOSS_SHOWN_FOR.toNanos())
@@ -161,7 +195,10 @@ public final class NotificationPolls implements PeerFeature {
     return "can't notify its subscribers. " + loss.description();
   }
 
-  /** Tells the waiting subscribers of a new leader, or of its loss, so that they can move. */
+  /**
+   * Completes the waiting polls when the leader changes or becomes unknown, so that the subscribers
+   * can move to another peer.
+   */
   @Override
   public void onRoleChanged(Optional<PeerId> known) {
     if (!known.equals(leader)) {
@@ -171,14 +208,16 @@ public final class NotificationPolls implements PeerFeature {
   }
 
   /**
-   * Ends the wait of the polls. An empty page shows a subscriber that it is in touch with the
-   * group. A peer that knows no leader may be cut off, so it sends its subscribers away.
+   * Completes all waiting polls. Each subscriber normally receives an empty page, which confirms
+   * that it is still in contact with the group. If this peer has no known leader, and may therefore
+   * be partitioned from the group, or if it cannot apply entries, it redirects its subscribers
+   * instead.
    */
   private void expire() {
     takeWaiting().forEach(leader.isPresent() && canApply() ? this::answer : this::redirect);
   }
 
-  /** Refuses the waiting polls, because the peer stops. */
+  /** Rejects the waiting polls with {@code NotLeader}. Called when the peer stops. */
   public void abandon() {
     takeWaiting().forEach(poll -> refuse(poll, new NotLeader(Optional.empty())));
   }

@@ -9,15 +9,20 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import java.util.Optional;
 
 /**
- * The data that a peer has lost and not received again.
+ * Tracks whether a peer has lost data that has not been repaired yet, and forbids the actions that
+ * would be unsafe without that data. {@link FollowerRepair} performs the repair. There are two
+ * kinds of loss:
  *
  * <ul>
- *   <li>An <em>incomplete</em> peer may have lost terms, votes, lease promises and entries from the
- *       end of its journal. It neither votes nor becomes a candidate.
- *   <li>A peer that has lost its snapshot has no state, so it applies nothing and leads only to
- *       pass its log on. Its votes and acknowledgements depend only on its journal, and remain
- *       valid.
+ *   <li>An <em>incomplete</em> peer may have lost the most recent writes of its journal: terms,
+ *       votes, log entries, and lease promises (promises to a leader not to vote for a limited
+ *       time). Such a peer neither votes nor becomes a candidate.
+ *   <li>A peer that has lost its snapshot has no state, so it applies no entries, and it leads only
+ *       temporarily, to pass its log on to other peers. Its votes and acknowledgements depend only
+ *       on its journal, and remain valid.
  * </ul>
+ *
+ * <p>A peer with either kind of loss does not answer reads.
  */
 public final class DataLoss implements PeerFeature {
   private static final String INCOMPLETE =
@@ -31,7 +36,10 @@ public final class DataLoss implements PeerFeature {
   private boolean isIncomplete;
   private boolean wasSnapshotLost;
 
-  /** Publishes the losses that the recovery has found. */
+  /**
+   * Initializes the feature from the peer's recovered state, and publishes a {@code DataLost} event
+   * if the recovery has found a loss.
+   */
   public DataLoss(Recovered recovered, PeerState state, RaftEventLog events) {
     this.state = state;
     this.events = events;
@@ -55,12 +63,15 @@ public final class DataLoss implements PeerFeature {
     return isIncomplete;
   }
 
-  /** Whether any data is lost. */
+  /** Returns true if the peer is incomplete or has lost its snapshot. */
   public boolean exists() {
     return isIncomplete || state.isSnapshotLost();
   }
 
-  /** Which data is lost, and what the repair needs. */
+  /**
+   * Returns a text for the operator that explains which data is lost and what the repair needs, or
+   * empty if no data is lost.
+   */
   public Optional<String> description() {
     var lostSnapshot =
         state.lostSnapshot().map(reason -> "it needs a snapshot from a leader, because " + reason);
@@ -69,14 +80,21 @@ public final class DataLoss implements PeerFeature {
         : lostSnapshot;
   }
 
-  /** Records a loss that the journal has not detected, so that a restart does not hide it. */
+  /**
+   * Marks the peer as incomplete because it has lost acknowledged entries, although the journal did
+   * not detect the loss. The mark is written to the journal, so that a restart does not hide the
+   * loss.
+   */
   void entriesLost() {
     isIncomplete = true;
     state.stage(new Completeness(false, journalLoss));
     publish();
   }
 
-  /** Records that the log is complete. A later vote becomes durable after this record. */
+  /**
+   * Marks the peer as complete again, after its log has been repaired. The journal stores events in
+   * order, so any later vote becomes durable only after this mark.
+   */
   void logRepaired() {
     isIncomplete = false;
     state.stage(new Completeness(true, journalLoss));

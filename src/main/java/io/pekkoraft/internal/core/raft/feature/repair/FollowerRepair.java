@@ -18,27 +18,35 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Gets the data that a follower has {@linkplain DataLoss lost} from its leader. The idea is that of
- * Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018), but here the
- * peer does not know which writes it has lost.
+ * Recovers the data that a follower has {@linkplain DataLoss lost} from the follower's leader.
+ * {@link LeaderRepairs} implements the leader's side. The approach follows Alagappan et al.,
+ * "Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018), except that here the peer does
+ * not know which writes it has lost.
  *
- * <p>An incomplete peer may have forgotten a newer term, so its acknowledgements could let a
- * deposed leader commit. It therefore acknowledges nothing until the leader has committed a new
- * entry without it, the <em>repair barrier</em>. The quorum that stored the barrier shares a peer
- * with every other quorum, which proves:
+ * <p>A follower that has lost only its snapshot asks the leader for a new snapshot. The harder case
+ * is an <em>incomplete</em> peer, which may have lost the most recent writes of its journal. Such a
+ * peer may have forgotten a newer term, so its acknowledgements could let a deposed leader commit
+ * entries. It therefore acknowledges nothing until the leader has committed a new entry without its
+ * help. That entry is the <em>repair barrier</em>. The quorum that stored the barrier shares a peer
+ * with every other quorum, which proves two things:
  *
  * <ul>
  *   <li>No later leader was elected before the loss, so each committed entry that this peer has
  *       lost precedes the barrier.
- *   <li>No candidate can still win with a vote that this peer has forgotten, because that candidate
- *       lacks the barrier.
+ *   <li>No candidate can still win with a vote that this peer has forgotten, because that
+ *       candidate's log does not contain the barrier.
  * </ul>
  *
- * <p>The peer then catches up like any follower, and is complete when its log contains the barrier.
- * After a restart or with another leader, it asks for a new barrier.
+ * <p>The peer then catches up like any other follower, and is complete again when its log contains
+ * the barrier. If the peer restarts or the leader changes before then, the peer asks for a new
+ * barrier.
  */
 public final class FollowerRepair implements PeerFeature {
-  /** The peers that can serve get this many attempts to elect a leader among themselves. */
+  /**
+   * The number of pre-vote requests from voters with an outdated log after which this peer
+   * campaigns to become an interim leader. The peers that are able to serve clients first have this
+   * many attempts to elect a leader among themselves.
+   */
   private static final int MAX_BLOCKED_ELECTIONS = 3;
 
   private final PeerContext context;
@@ -51,11 +59,17 @@ public final class FollowerRepair implements PeerFeature {
   private OptionalLong requestNumber = OptionalLong.empty();
   private Optional<LogPosition> barrier = Optional.empty();
 
-  /** The last position of the leader's log that this follower has rejected. */
+  /**
+   * The {@code previous} position of the last {@code AppendEntries} that did not match this
+   * follower's log.
+   */
   private LogPosition lastRejected = LogPosition.ORIGIN;
 
   /**
-   * @param mayBeInterimLeader tells whether this peer could be elected, but not serve as the leader
+   * Creates the repair feature for a follower.
+   *
+   * @param mayBeInterimLeader returns true if this peer could be elected now, but could not serve
+   *     clients as the leader
    * @param campaign makes this peer a pre-candidate
    */
   public FollowerRepair(
@@ -97,8 +111,10 @@ public final class FollowerRepair implements PeerFeature {
   }
 
   /**
-   * Campaigns to become an interim leader if no election succeeds, because the other voters lack
-   * entries that only this peer has.
+   * Starts an election if this peer appears to prevent the other voters from being elected. That
+   * happens when this peer cannot serve as the leader, but has entries that the other voters are
+   * missing, and therefore cannot vote for them. If the peer wins, it becomes an <em>interim
+   * leader</em>, which only replicates its log and then gives up leadership.
    */
   private void campaignIfBlockingElections(PreVote request) {
     if (mayBeInterimLeader.getAsBoolean()
@@ -108,13 +124,18 @@ public final class FollowerRepair implements PeerFeature {
     }
   }
 
-  /** Whether the follower must leave the leader's entries and snapshots unanswered. */
+  /**
+   * Returns true if the peer is incomplete and the leader has not yet confirmed a committed repair
+   * barrier. Until that confirmation, the follower must not answer the leader's entries and
+   * snapshots.
+   */
   private boolean awaitsBarrier() {
     return loss.isIncomplete() && barrier.isEmpty();
   }
 
   /**
-   * Asks for the next step of the repair, if any. The leader's messages trigger the repetitions.
+   * Asks the leader for a repair barrier or a snapshot, if the follower needs either. Called for
+   * each {@code AppendEntries}, so a lost request is repeated without a timer.
    */
   private void request(PeerId leader) {
     if (awaitsBarrier()) {
@@ -130,7 +151,10 @@ public final class FollowerRepair implements PeerFeature {
     }
   }
 
-  /** Whether a voter's log is behind this one, and can catch up without a snapshot. */
+  /**
+   * Returns true if the sender of the pre-vote request is a voter whose log is behind this peer's
+   * log, and that could catch up from this peer's entries without a snapshot.
+   */
   private boolean hasEntriesFor(PreVote request) {
     return state.configuration().isVoter(request.from())
         && !request.last().isAtLeastAsUpToDateAs(state.log().last())
@@ -144,8 +168,10 @@ public final class FollowerRepair implements PeerFeature {
   }
 
   /**
-   * Checks the leader's suspicion. A follower never truncates an entry in the term in which it has
-   * acknowledged it.
+   * Checks the leader's report that this follower seems to have lost entries that it acknowledged,
+   * and marks the peer as incomplete if the entries are really missing. A follower never truncates
+   * an entry in the term in which it acknowledged that entry, so a missing entry must have been
+   * lost.
    */
   private void onEntryMissing(EntryMissing message) {
     var log = state.log();
@@ -160,7 +186,7 @@ public final class FollowerRepair implements PeerFeature {
     }
   }
 
-  /** Ends the repair when the log contains the barrier. */
+  /** Completes the repair once the follower's log contains the repair barrier. */
   @Override
   public void onWriteProgress() {
     if (barrier.isPresent() && state.log().contains(barrier.get())) {

@@ -20,8 +20,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The leader's part in the repair of followers that have lost data. {@link FollowerRepair} explains
- * the protocol.
+ * The leader's part in repairing followers that have lost data. The leader notices when a follower
+ * rejects entries that it has already acknowledged, and sends a snapshot to a follower that asks
+ * for one.
+ *
+ * <p>For a follower that may have lost journal writes, the leader appends a <em>repair
+ * barrier</em>: a no-op entry that must be committed without that follower's help before the
+ * follower may acknowledge entries again. {@link FollowerRepair} explains the protocol.
  */
 public final class LeaderRepairs implements PeerFeature {
   private final PeerState state;
@@ -64,8 +69,9 @@ public final class LeaderRepairs implements PeerFeature {
   }
 
   /**
-   * Tells a follower if its newest reply rejects entries that it has acknowledged. The follower
-   * decides whether it has lost them, because messages may be reordered.
+   * Sends {@link EntryMissing} to a follower whose newest reply rejects entries that the follower
+   * has already acknowledged. The follower itself decides whether it has lost the entries, because
+   * reordered messages can give the leader the same impression.
    */
   private void checkRejection(AppendRejected reply) {
     var match = replicator.followers().match(reply.from());
@@ -79,12 +85,15 @@ public final class LeaderRepairs implements PeerFeature {
   }
 
   /**
-   * Appends a barrier for a new request, and forgets what the follower has acknowledged. Answers a
-   * repeated request if its barrier is committed.
+   * Handles a follower's request for a repair barrier. For a new request, the leader discards what
+   * the follower has acknowledged so far and appends the barrier. The follower keeps repeating the
+   * request, and the leader answers a repetition once the barrier is committed.
    */
   private void onRepairRequest(RepairRequest request) {
     if (transfer.isUnderWay()) {
-      return; // A new entry would make the successor fall behind (thesis §3.10).
+      // Ignore the request for now, because a new entry would make the transfer target fall behind
+      // (thesis §3.10).
+      return;
     }
     var barrier = barriers.get(request.from());
     if (barrier == null || barrier.requestNumber() != request.number()) {
@@ -99,12 +108,15 @@ public final class LeaderRepairs implements PeerFeature {
   }
 
   /**
-   * Sends the leader's snapshot, or takes one if it is older than the one that the follower has
-   * lost.
+   * Handles a follower's request for a snapshot. Sends the leader's snapshot if it includes the
+   * requested index. Otherwise takes a new snapshot, provided that the leader has applied that
+   * index, so that a repetition of the request can be served.
    */
   private void onSnapshotRequest(SnapshotRequest request) {
     if (successors.whyUnfit(request.from()).isPresent()) {
-      return; // A follower with an outdated state machine could not load this snapshot either.
+      // Send nothing, because a follower with an outdated state machine could not load the leader's
+      // snapshot either.
+      return;
     }
     if (snapshots.includes(request.index())) {
       replicator.catchUp().sendSnapshot(request.from());

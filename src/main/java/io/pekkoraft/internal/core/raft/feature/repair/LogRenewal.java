@@ -20,19 +20,30 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;
 
 /**
- * Lets the only peer of a forced group continue at a {@link NewStart}. The tool that forces the
- * group lacks the state machine, and can't renumber the entries either, because their handlers have
- * seen their indexes. So the peer itself applies its whole log at its next start, and replaces it
- * by a snapshot at the new position. That takes effect with one write to the journal, and is
- * repeated after a crash.
+ * Replaces the whole log of a starting peer with a snapshot at a new, higher term and index, which
+ * {@link NewStart} has chosen. {@code Recovering} runs this procedure before the peer becomes a
+ * follower, if the peer's journal records that a new start is due.
  *
- * <p>The entries after the commit index are included, because a lost leader may have committed
- * them.
+ * <p>The procedure is needed after an operator has recovered from a lost quorum by making one
+ * surviving peer the only member of a new group. Terms and indexes serve as fencing tokens, so the
+ * new group must continue above all numbers that the former group may have used. The recovery tool
+ * cannot create the snapshot, because the tool does not have the application's state machine. The
+ * tool cannot renumber the entries either, because the command handlers have already seen the
+ * original indexes. Therefore the peer itself applies its whole log at its next start, and takes a
+ * snapshot at the new position. The snapshot takes effect with a single write to the journal. If
+ * the peer crashes before that write is durable, it repeats the procedure.
  *
- * <p>Each founder of a group that replaces a deleted one does the same with its empty log.
+ * <p>The entries after the commit index are applied as well, because a leader that was lost may
+ * have committed them.
+ *
+ * <p>The same procedure runs on the empty log of each founding member of a group that does not
+ * start at index 1, such as a group that replaces a deleted group of the same name.
  */
 public final class LogRenewal {
-  /** Between so many entries, the peer lets other actors use its thread. */
+  /**
+   * The maximum number of entries that one call of {@link #advance} applies. Between two calls,
+   * other actors can use the peer's thread.
+   */
   private static final int ENTRIES_PER_STEP = 256;
 
   private final PeerSetup setup;
@@ -44,7 +55,11 @@ public final class LogRenewal {
   private final RaftLog log;
 
   /**
-   * @param loaded the state in the journal's snapshot, if it has one
+   * Prepares to apply all entries in {@code journal}, which must record the peer's identity and a
+   * new start.
+   *
+   * @param loaded the state that was loaded from the journal's snapshot; empty if the journal has
+   *     no snapshot
    */
   @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
   public LogRenewal(PeerSetup setup, Recovered journal, Optional<State> loaded) {
@@ -63,10 +78,11 @@ public final class LogRenewal {
   }
 
   /**
-   * Applies the next entries.
+   * Applies the next batch of entries.
    *
-   * @return the request for the snapshot, once all entries are applied
-   * @throws IllegalStateException if an entry can't be applied
+   * @return the request that makes the {@link SnapshotWriter} write the snapshot, or empty if more
+   *     entries remain to be applied
+   * @throws IllegalStateException if an entry cannot be applied
    */
   public Optional<SnapshotWriter.Take> advance() {
     var hasMore =
@@ -95,12 +111,18 @@ public final class LogRenewal {
         ConfigurationFormat.encode(identity.group(), members));
   }
 
-  /** The event that puts the snapshot into effect. */
+  /**
+   * Returns the journal event that replaces the log with {@code snapshot} and moves the peer to the
+   * new term and index.
+   */
   public PeerEvent eventFor(SnapshotMeta snapshot) {
     return new PeerEvent.Compacted(identity, start.term(), Optional.empty(), 0, snapshot, start);
   }
 
-  /** What the peer would recover once that event is durable. */
+  /**
+   * Returns the state that the peer would recover from its journal once the event from {@link
+   * #eventFor} is durable.
+   */
   public Recovered journalWith(SnapshotMeta snapshot) {
     return new Recovered(
         start.term(),

@@ -18,27 +18,34 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Checks early that a peer could restore its state from a snapshot.
+ * Checks early that a peer could restore the state of its state machine from a snapshot.
  *
- * <p>Each snapshot is verified, but the first one may be taken only after tens of thousands of
- * commands. A developer would then learn of an unreadable field in production. So the peer lets its
- * {@link SnapshotWriter} make a round trip in memory after the first command, and again whenever
- * the state has changed and a pause has passed. The pause doubles with each check up to a minute,
- * and is longer for a large state, so that the checks take about 1% of one processor at most.
+ * <p>Every snapshot is verified, but the first snapshot may be taken only after tens of thousands
+ * of commands. Without this check, a developer might not learn until production that a field of the
+ * state cannot be deserialized. The peer therefore asks its {@link SnapshotWriter} for a round
+ * trip: the writer serializes the state in memory and reads it back. The first round trip follows
+ * the first command. Further round trips run whenever the state has changed and a pause has
+ * elapsed. The pause doubles with each check, up to one minute, and is longer for a large state, so
+ * that the checks use at most about 1% of one processor. A failed check is recorded in {@link
+ * StateFault}, which reports it in the peer's status.
  *
- * <p>A state of more than 8 MiB is not checked here, because a copy would take too much time and
- * memory. Its snapshots check it. A group with few commands might take no snapshot for months, so
- * the peer takes one if a change of such a state has remained unchecked for an hour.
+ * <p>A state of more than 8 MiB is not checked in memory, because the copy would need too much time
+ * and memory. Such a state is checked only when a snapshot is verified. A group with few commands
+ * might take no snapshot for months, so the peer takes a snapshot if a change to a large state has
+ * remained unchecked for an hour.
  *
- * <p>The event store's groups are not checked, because their state has no classes of the
- * application.
+ * <p>The groups of the event store are not checked, because their state contains no application
+ * classes.
  */
 public final class StateRoundTrips implements PeerFeature {
   private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(10).toNanos();
   private static final long MAX_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
   private static final long MAX_UNCHECKED_NANOS = Duration.ofHours(1).toNanos();
 
-  /** The minimum pause for each byte of the state: 10 s for a state of 1 MB. */
+  /**
+   * The minimum pause between two checks, in nanoseconds per byte of the serialized state. For a
+   * state of 1 MB, the pause is at least 10 s.
+   */
   private static final long PAUSE_NANOS_PER_BYTE = 10_000;
 
   private final PeerContext context;
@@ -50,19 +57,29 @@ public final class StateRoundTrips implements PeerFeature {
 
   private boolean isChecking;
 
-  /** Whether a command has been applied since the last check began. */
+  /** True if a command has been applied since the last check started. */
   private boolean hasChanged;
 
   private long pauseNanos = FIRST_PAUSE_NANOS;
   private long notBeforeNanos;
 
-  /** The size of the last state that passed the check. */
+  /** The serialized size in bytes of the last state that passed the check. */
   private long stateBytes;
 
-  /** Null unless the state is too large for a check in memory. */
+  /**
+   * The snapshot that is expected to check a state that is too large for a check in memory; null if
+   * the peer is not waiting for such a snapshot.
+   */
   private @Nullable AwaitedSnapshot awaited;
 
-  /** The snapshot that has to check the state after the entry at {@code index}. */
+  /**
+   * A future snapshot that will verify a state that is too large for a check in memory.
+   *
+   * @param index the last entry that was applied to the unchecked state. The snapshot must include
+   *     this entry
+   * @param deadlineNanos the time at which the peer takes a snapshot itself if no snapshot includes
+   *     {@code index} yet
+   */
   private record AwaitedSnapshot(LogIndex index, long deadlineNanos) {}
 
   public StateRoundTrips(
@@ -96,7 +113,8 @@ public final class StateRoundTrips implements PeerFeature {
     checkIfDue();
   }
 
-  // If no further command arrives, the heartbeats start the check that had to wait for the pause.
+  // Heartbeats also trigger the check, so that a check that had to wait for the pause still runs if
+  // no further command arrives.
 
   @Override
   public void onHeartbeat() {
@@ -154,7 +172,11 @@ public final class StateRoundTrips implements PeerFeature {
     startPause();
   }
 
-  /** The writer also sends this message when a snapshot has failed because of the state. */
+  /**
+   * Records that the state cannot be restored, and logs an error unless the fault is already known.
+   * The {@link SnapshotWriter} sends this message after a failed round trip, and also when a
+   * snapshot has failed because of the state.
+   */
   private void onNotRestorable(NotRestorable result) {
     var wasKnown = fault.problem().isPresent();
     fault.found(result.index(), result.reason());

@@ -1,5 +1,6 @@
 /**
- * Detects a state that does not survive serialization, long before the first snapshot is due. Each
- * peer serializes its state in memory from time to time, and reads it back.
+ * Detects that the state of a state machine cannot be serialized and deserialized, long before the
+ * first snapshot is due. From time to time, each peer serializes its state in memory and reads it
+ * back. This check is called a round trip.
  */
 package io.pekkoraft.internal.core.raft.feature.roundtrip;

@@ -16,13 +16,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Remembers the timers whose commands have failed, for the status. No caller receives the result of
- * a timer's command, so a schedule that restarts itself would otherwise end unnoticed when its
- * handler throws.
+ * Remembers the state machine timers whose commands have failed, so that the peer's status can
+ * report them. No client receives the result of a timer's command. Without this report, a periodic
+ * task whose command starts the next timer would stop unnoticed when the command's handler throws
+ * an exception.
  *
- * <p>Every peer records the failures while it applies the log, so a new leader knows them too. A
- * failure is reported until a timer of the same name has fired successfully, and for at most a day,
- * because many names are never used again. The failures are not part of a snapshot.
+ * <p>Every peer records the failures while it applies the log, so a new leader can report them too.
+ * A failure is reported until a timer of the same name has fired successfully, but for at most one
+ * day, because many timer names are never used again. The failures are not stored in snapshots.
  */
 public final class FailedTimers implements PeerFeature {
   private static final int MAX_REPORTED = 10;
@@ -31,7 +32,10 @@ public final class FailedTimers implements PeerFeature {
   private final PeerContext context;
   private final Applier<?> applier;
 
-  /** The latest failures by the name of the timer, the oldest first. */
+  /**
+   * The latest failure of each timer, keyed by the timer's name and ordered from oldest to newest.
+   * Holds at most {@code MAX_REPORTED} failures.
+   */
   private final Map<String, Failure> failures = new LinkedHashMap<>();
 
   private record Failure(LogIndex index, long wallMillis, String reason) {}

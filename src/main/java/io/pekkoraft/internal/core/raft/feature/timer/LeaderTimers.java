@@ -20,13 +20,18 @@ import java.time.Duration;
 import org.slf4j.event.Level;
 
 /**
- * Appends an entry for each timer of the state machine that is due. One actor timer expires when
- * the earliest of them is due.
+ * The leader's feature that fires the timers of the state machine. For each timer that is due, the
+ * leader appends a log entry, and every peer applies the timer's command when it applies that
+ * entry. A single Pekko actor timer wakes the leader when the earliest timer is due.
  *
- * <p>A peer that restarts knows only the time up to the last stamp in its log. So while a timer
- * with a delay is pending, an idle leader appends a stamp after a tenth of the time that this timer
- * still had to wait, but at most once a second and at least once a minute. Timers with an instant
- * need no such stamps.
+ * <p>A timer is due either at an instant of the wall clock or after a delay. Delays are measured in
+ * the group's elapsed time, which the leader records in the log as {@linkplain EntryTimestamp entry
+ * timestamps}. A peer that restarts knows the elapsed time only up to the last timestamp in its
+ * log, so the time that has passed since then would not count toward a delay. While a timer with a
+ * delay is pending, an idle leader therefore appends entries that carry only a timestamp. The next
+ * such entry follows after a tenth of the time that the timer still had to wait at the last
+ * timestamp, but at most once a second and at least once a minute. For example, a timer that is due
+ * in 100 s causes an entry after 10 s. Timers that are due at an instant do not need these entries.
  */
 public final class LeaderTimers implements PeerFeature {
   private static final SelfMessage CHECK = new SelfMessage.CheckTimers();
@@ -35,7 +40,11 @@ public final class LeaderTimers implements PeerFeature {
   private static final long MAX_STAMP_INTERVAL_MILLIS = 60_000;
   private static final int STAMPS_PER_WAIT = 10;
 
-  /** The wall clock can jump past an instant without notice, so the leader reads it this often. */
+  /**
+   * The longest interval between two readings of the wall clock while a timer with an instant is
+   * pending. The leader has to poll, because the wall clock can jump past the instant without
+   * notice.
+   */
   private static final long WALL_CLOCK_CHECK_MILLIS = 1000;
 
   private static final long NEVER = Long.MAX_VALUE;
@@ -48,12 +57,17 @@ public final class LeaderTimers implements PeerFeature {
   private final LeadershipTransfer transfer;
 
   /**
-   * The last entry that may fire a timer. The leader appends no further one until it has applied
-   * this entry, because only then does it know which timers are still pending.
+   * The index of the last log entry that may fire a timer. The leader fires no further timers until
+   * it has applied this entry, because only then does it know which timers are still pending.
+   * Initially this is the first entry of the leader's term, since an earlier leader may have fired
+   * timers too.
    */
   private LogIndex awaited;
 
-  /** The elapsed time at which the actor timer expires. */
+  /**
+   * The group's elapsed time, in milliseconds, at which the actor timer expires; {@code NEVER} if
+   * the actor timer is not running.
+   */
   private long checkAtMillis = NEVER;
 
   public LeaderTimers(
@@ -87,7 +101,10 @@ public final class LeaderTimers implements PeerFeature {
     check();
   }
 
-  /** Fires the timers that are due, or waits for the next one. */
+  /**
+   * Fires the timers that are due. If no timer is due, appends a timestamp entry when necessary and
+   * schedules the next check.
+   */
   private void check() {
     var timers = applier.runtime().timers();
     if (timers.isEmpty()
@@ -97,7 +114,8 @@ public final class LeaderTimers implements PeerFeature {
     }
     var now = state.clock().nowMillis();
     var firstAtInstant = timers.first(Timer.Clock.WALL);
-    // Only timers with an instant depend on the wall clock.
+    // Read the wall clock only if a timer with an instant is pending, because no other timer
+    // depends on it.
     var time = new EntryTimestamp(now, firstAtInstant.isPresent() ? context.wallMillis() : 0);
     var untilInstant = firstAtInstant.map(timer -> timer.remainingMillis(time));
     var dueAt = timers.first(Timer.Clock.ELAPSED).map(Timer::dueAtMillis).orElse(NEVER);
@@ -127,15 +145,16 @@ public final class LeaderTimers implements PeerFeature {
   }
 
   /**
-   * Appends one batch, and returns its last index. The commands of clients get their turn before
-   * the next batch. A batch may be as large as all of them, so that timers fire as fast as clients
-   * can start them.
+   * Appends the entries for one batch of due timers, and returns the index of the last entry.
+   * Clients can append commands before the next batch. A batch may contain as many timers as there
+   * are pending client commands, so that timers fire as fast as clients can start them.
    */
   private LogIndex fire(TimerTable timers, EntryTimestamp now) {
     for (var timer : timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()))) {
       var entry = entryFor(timer);
-      // The wall clock may have jumped since the last stamp, or may jump back now. The command must
-      // still get a timestamp at which its timer was due.
+      // Give the entry of a wall-clock timer the timestamp at which the timer was found to be due.
+      // The wall clock may have jumped since the last entry timestamp, or may jump back now, but
+      // the command must not see a time before its timer's instant.
       replicator.append(timer.clock() == Timer.Clock.WALL ? entry.withStamp(now) : entry);
       if (!commands.admission().hasCapacityInLog()) {
         break;
@@ -144,7 +163,12 @@ public final class LeaderTimers implements PeerFeature {
     return state.log().lastIndex();
   }
 
-  /** An entry that is larger than a client's command might not fit into a message to a follower. */
+  /**
+   * Creates the log entry that fires {@code timer}. The entry normally carries the timer's command.
+   * If the entry would exceed the size limit for client commands, it might not fit into a message
+   * to a follower. In that case the command is omitted, a warning is logged, and each peer applies
+   * its own copy of the command.
+   */
   private LogEntry entryFor(Timer timer) {
     var entry = timer.toLogEntry(state.term());
     var maxBytes = context.settings().proposals().maxCommandBytes();
@@ -170,13 +194,17 @@ public final class LeaderTimers implements PeerFeature {
       checkAtMillis = millis;
       context.timers().startSingleTimer(CHECK, CHECK, Duration.ofMillis(millis - now));
       if (context.manualTime().isPresent() && state.clock().nowMillis() != now) {
-        // The test has moved the time since it was read, so the actor timer is late by that jump.
+        // Check again at once, because a test has advanced the manual clock since {@code now} was
+        // read. The actor timer would be late by the length of that jump.
         context.actor().getSelf().tell(CHECK);
       }
     }
   }
 
-  /** Logs the failure of a timer's command, because no caller learns of it. */
+  /**
+   * Logs a warning if the applied entry fired a timer whose command failed, because no client
+   * receives that failure.
+   */
   @Override
   public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
     if (entry.kind() == LogEntry.Kind.TIMER && outcome.failure() != null) {

@@ -17,13 +17,20 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * Raises the version of the state machine that is in effect, once all members have that version.
- * Each peer changes its rules at the index of that entry, so replicas can't differ because their
- * nodes were upgraded at different times. A member that does not answer holds the version back.
+ * The leader's feature that raises the group's state machine version once all members implement the
+ * new version.
  *
- * <p>A leader whose state machine has dropped the version in effect could not apply any command, so
- * it accepts none. It steps down if a follower still runs an older release. Otherwise it puts its
- * oldest version into effect, even while a member is down.
+ * <p>During a rolling deployment, some nodes run version 2 of a state machine while others still
+ * run version 1. If each peer applied commands by its newest rules, the states of the peers could
+ * diverge. Instead, the group has one <em>version in effect</em>, which only a log entry changes,
+ * so every peer switches its rules at the same index. Followers report their version in their
+ * replies to {@code AppendEntries}. The version is not raised while any member fails to answer.
+ *
+ * <p>A release may <em>drop</em> old versions, which means that its state machine no longer
+ * implements them. A leader that has dropped the version in effect could not apply any command, so
+ * it accepts no commands. Such a leader steps down if a follower reports a version below the
+ * leader's oldest version. Otherwise it puts its oldest version into effect, even while a member is
+ * down.
  */
 public final class LeaderVersion implements PeerFeature {
   private final PeerState state;
@@ -35,7 +42,11 @@ public final class LeaderVersion implements PeerFeature {
   private final ReportedVersions reported;
   private final long electedAtNanos;
 
-  /** Whether the log has only no-ops, and not all founders have reported their version. */
+  /**
+   * True while the group is new and this leader, which implements a version above the one in
+   * effect, still needs the version reports of other founding members. A group counts as new if its
+   * log contained only no-op entries when this leader was elected.
+   */
   private boolean isFounding;
 
   private int appended;
@@ -60,7 +71,10 @@ public final class LeaderVersion implements PeerFeature {
   }
 
   /**
-   * @param start the index after which the group has begun
+   * Returns whether the log still holds every entry since the group started, and all of these
+   * entries are no-ops.
+   *
+   * @param start the index that precedes the group's first entry
    */
   private static boolean hasOnlyNoOps(RaftLog log, LogIndex start) {
     return log.base().index().equals(start)
@@ -119,19 +133,26 @@ public final class LeaderVersion implements PeerFeature {
   }
 
   /**
-   * Whether the leader of a new group still waits for the versions of the other founders, for up to
-   * an election timeout. A command would meanwhile be applied by the rules of version 1.
+   * Returns whether the leader of a new group is still waiting for the other founding members to
+   * report their versions. The leader waits for at most one election timeout. It accepts no
+   * commands meanwhile, because they would be applied by the rules of version 1.
    */
   private boolean awaitsFounders() {
     return isFounding && !hadTimeForReports();
   }
 
-  /** The version in effect, or the one that this leader is putting into effect. */
+  /**
+   * Returns the version that a peer needs in order to apply the log: the version in effect, or a
+   * higher version for which this leader has already appended an entry.
+   */
   private int required() {
     return Math.max(applier.runtime().version(), appended);
   }
 
-  /** A follower whose state machine is known to be too old cannot apply the log. */
+  /**
+   * Objects to a follower that has reported a lower state machine version than the group requires,
+   * because that follower cannot apply the log.
+   */
   @Override
   public Optional<String> whyUnfit(PeerId follower) {
     return reported.isOlderThan(follower, required())
@@ -142,12 +163,17 @@ public final class LeaderVersion implements PeerFeature {
         : Optional.empty();
   }
 
-  /** Appends the entry that raises the version, if all members have a higher one. */
+  /**
+   * Appends an entry that raises the version in effect if all members implement a higher version,
+   * or if this leader has to replace a version that it has dropped. Does nothing during a
+   * leadership transfer.
+   */
   private void raiseIfAllHaveIt() {
     if (applier.supportedVersion() <= required() && !isFounding || transfer.isUnderWay()) {
       return;
     }
-    // Only a leader that has applied the entries of earlier terms knows the version in effect.
+    // The leader knows the version in effect only after it has applied the entries of earlier
+    // terms, unless the group is new.
     var knowsVersion = isFounding || hasAppliedEarlierTerms();
     var common = knowsVersion ? commonVersion() : 0;
     isFounding &= common == 0;
@@ -163,7 +189,10 @@ public final class LeaderVersion implements PeerFeature {
     }
   }
 
-  /** The lowest version of all peers; 0 if one of them has not reported its version recently. */
+  /**
+   * Returns the lowest version that this leader and its followers report, or 0 if any follower has
+   * not reported its version recently.
+   */
   private int commonVersion() {
     var answering = followers.recentlyHeard();
     return followers.all().keySet().stream()

@@ -6,7 +6,12 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The versions of the state machine that a leader's followers have reported. */
+/**
+ * The state machine versions that a leader's followers have reported in their replies to {@code
+ * AppendEntries}. {@link LeaderVersion} uses the reports to decide when the group can switch to a
+ * new version. Each report is stored with the heartbeat round that the reply answered, so that an
+ * outdated report is recognized after a follower has restarted with another release.
+ */
 final class ReportedVersions {
   private final FollowerTracker followers;
   private final SortedMap<PeerId, Report> reports = new TreeMap<>();
@@ -17,7 +22,11 @@ final class ReportedVersions {
     this.followers = followers;
   }
 
-  /** Ignores a late reply, which may come from a release that the follower no longer runs. */
+  /**
+   * Records the version that {@code follower} reported in its reply to the heartbeat round {@code
+   * round}. A late reply is ignored, because it may come from a release that the follower no longer
+   * runs.
+   */
   void record(PeerId follower, int version, long round) {
     if (round >= followers.rounds().answeredBy(follower)
         && !followers.isOutdatedRound(follower, round)) {
@@ -25,7 +34,10 @@ final class ReportedVersions {
     }
   }
 
-  /** The version in the follower's reply to the last round that it has answered; 0 if unknown. */
+  /**
+   * Returns the version that {@code follower} reported for the latest heartbeat round that it has
+   * answered, or 0 if it reported no version for that round.
+   */
   int current(PeerId follower) {
     return reportOf(follower)
         .filter(report -> report.round() >= followers.rounds().answeredBy(follower))
@@ -33,12 +45,19 @@ final class ReportedVersions {
         .orElse(0);
   }
 
-  /** Whether the last version that the follower has reported is lower than {@code required}. */
+  /**
+   * Returns whether the last version that {@code follower} reported is lower than {@code required}.
+   * Returns false if there is no valid report.
+   */
   boolean isOlderThan(PeerId follower, int required) {
     return reportOf(follower).filter(report -> report.version() < required).isPresent();
   }
 
-  /** A report no longer counts after the follower was removed, or its replication was restarted. */
+  /**
+   * Returns the last report of {@code follower}. Returns empty if there is no report, if the
+   * follower has been removed, or if replication to the follower has been restarted since the
+   * report.
+   */
   private Optional<Report> reportOf(PeerId follower) {
     return Optional.ofNullable(reports.get(follower))
         .filter(

@@ -10,24 +10,29 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.Optional;
 
 /**
- * Handles a peer whose state machine does not implement the version that its log needs. Such a peer
- * cannot apply the log, so it must not lead, and it tells clients why.
+ * The feature that handles a peer whose state machine does not implement the version that its log
+ * requires (see {@link LeaderVersion} for versions). Such a peer cannot apply the log, so this
+ * feature prevents it from leading and provides the reason for the errors that clients receive.
  *
- * <p>If the needed version is too new, only another release helps. If it is too old, the peer asks
- * its leader for a snapshot, which takes the place of the old commands.
+ * <p>If the required version is newer than the peer's state machine, the node has to be upgraded.
+ * If the required version is so old that the state machine no longer implements it, the peer asks
+ * its leader for a snapshot, which replaces the old commands. For example, a peer that was down for
+ * a long time may restart with a release that implements only version 3, while its log still
+ * contains commands of version 2.
  */
 public final class VersionMismatch implements PeerFeature {
   private final PeerState state;
   private final Applier<?> applier;
 
   /**
-   * False after a request for a snapshot, until the log shows that the group has reached a version
-   * that this peer implements. Otherwise, while the group still uses the old version, the peer
-   * would request a snapshot for each new command.
+   * True if a snapshot from the leader might let this peer continue. Becomes false when the peer
+   * requests a snapshot, and true again once a committed entry raises the version to at least the
+   * oldest version that this peer implements. Without this flag, the peer would request a snapshot
+   * for each new command while the group still uses the old version.
    */
   private boolean maySnapshotHelp = true;
 
-  /** The last index that was searched for an entry that raises the version. */
+  /** The index through which the log has been searched for an entry that raises the version. */
   private LogIndex searchedThrough = LogIndex.ZERO;
 
   public VersionMismatch(PeerState state, Applier<?> applier) {

@@ -27,7 +27,30 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** Applies committed entries to the state machine, in the order of the log. */
+/**
+ * Applies committed log entries to the application's state machine, in log order (§5.3), and
+ * answers queries from the resulting state. Each peer has an applier, which holds the peer's
+ * replicated state: the state machine's state, the client sessions and the {@link RuntimeState}.
+ *
+ * <p>All peers must reach the same state, so the applier distinguishes two kinds of failure. A
+ * deterministic exception of the command handler occurs on every peer, so the entry counts as
+ * applied and the client receives the error. A failure that may be specific to this peer, such as a
+ * missing serializer, stops the applier at that entry; see {@link FailedEntry}.
+ *
+ * <p>The comments in this class use the following terms:
+ *
+ * <ul>
+ *   <li>The <em>version in effect</em> is the version of the state machine under which the group
+ *       currently applies commands. A {@code VERSION} entry in the log raises it. The state machine
+ *       deployed on this peer implements the versions from {@link #oldestVersion} to {@link
+ *       #supportedVersion}. Older versions have been <em>dropped</em>.
+ *   <li>The <em>legacy rules</em> are the rules by which release 0.3.0 of this library applied
+ *       commands. They still apply to commands that a leader of that release accepted, so that a
+ *       replay of the log gives the original outcome.
+ *   <li>A command can <em>publish</em> values, which peers send to subscribers as a notification;
+ *       see {@link NotificationBuffer}.
+ * </ul>
+ */
 public final class Applier<State> {
   private final CommandHandler<State> commandHandler;
   private final QueryHandler<State> queryHandler;
@@ -50,22 +73,34 @@ public final class Applier<State> {
   private final NotificationBuffer notifications = new NotificationBuffer();
   private final DecodedCommands decoded = new DecodedCommands();
 
-  /** The values of the entry that is being applied. They count once that has succeeded. */
+  /**
+   * The values published by the entry that is being applied. They are added to {@link
+   * #notifications} only after the entry has been applied successfully.
+   */
   private Optional<SerializedNotification> publishing = Optional.empty();
 
-  /** Set instead of {@link #publishing} if the values can't be sent to subscribers. */
+  /**
+   * Set instead of {@link #publishing} if the values published by the entry that is being applied
+   * cannot be sent to subscribers.
+   */
   private Optional<NotificationBuffer.Loss> losing = Optional.empty();
 
-  /** Whether the command handler may have changed the state for the entry that is being applied. */
+  /**
+   * True if the command handler may already have changed the state for the entry that is being
+   * applied.
+   */
   private boolean mayHaveChanged;
 
-  /** For a state machine whose state is immutable. */
+  /** Creates an applier for a state machine whose state is immutable. */
   public Applier(StateMachine<State> machine, CommandCodec codec) {
     this(machine, codec, state -> false);
   }
 
   /**
-   * @param isChangedInPlace whether commands change this state object instead of replacing it
+   * Creates an applier that starts with the state machine's empty state.
+   *
+   * @param isChangedInPlace tests whether commands modify the given state object instead of
+   *     replacing it. The applier cannot undo such a modification
    */
   public Applier(
       StateMachine<State> machine, CommandCodec codec, Predicate<Object> isChangedInPlace) {
@@ -84,26 +119,30 @@ public final class Applier<State> {
             machine.getClass().getName() + ".emptyState() must not return null.");
   }
 
-  /** Whether commands change this state in place, so that it needs a copy to be frozen. */
+  /**
+   * Returns true if commands modify {@code state} in place. This is assumed if {@code
+   * SnapshotFormat.freeze} returns a copy or view for a snapshot instead of the state object
+   * itself.
+   */
   public static <S> boolean isChangedInPlace(SnapshotFormat<S> format, S state) {
     var frozen = format.freeze(state);
     format.release(frozen);
     return frozen != state;
   }
 
-  /** Receives each applied entry and its outcome. */
+  /** A callback that receives each applied entry and its outcome. */
   @FunctionalInterface
   public interface Listener {
     void applied(LogIndex index, LogEntry entry, Outcome outcome);
   }
 
   /**
-   * The outcome of applying an entry.
+   * The outcome of applying an entry, from which the reply to the client is created.
    *
-   * @param result the result for the client; null if there is none
-   * @param failure the exception for the client; null if there is none
-   * @param commandType the class of the command, which declares the type of {@code result}; {@code
-   *     Command} itself if the result does not come from the state machine
+   * @param result the result for the client, or null if there is no result
+   * @param failure the exception for the client, or null if there is no failure
+   * @param commandType the class of the command, which declares the type of {@code result}. It is
+   *     {@code Command} itself if the result does not come from the state machine
    */
   public record Outcome(Object result, RuntimeException failure, Class<?> commandType) {
     static final Outcome NOTHING = new Outcome(null, null);
@@ -121,45 +160,59 @@ public final class Applier<State> {
     return runtime;
   }
 
-  /** The version of this peer's state machine, which may differ from the one in effect. */
+  /**
+   * Returns the newest version that this peer's state machine implements. The version in effect in
+   * the group may be different.
+   */
   public int supportedVersion() {
     return supportedVersion;
   }
 
-  /** Whether applying has stopped, because the group needs a newer state machine. */
+  /**
+   * Returns true if applying has stopped at a {@code VERSION} entry that requires a newer state
+   * machine than this peer has.
+   */
   public boolean isOutdated() {
     return isOutdated;
   }
 
-  /** The oldest version that this peer's state machine implements. */
+  /** Returns the oldest version that this peer's state machine implements. */
   public int oldestVersion() {
     return oldestVersion;
   }
 
-  /** Whether the version in effect is older than the oldest that the state machine implements. */
+  /**
+   * Returns true if the version in effect is older than the oldest version that this peer's state
+   * machine implements, so that this peer cannot apply commands.
+   */
   public boolean isVersionInEffectDropped() {
     return runtime.version() < oldestVersion;
   }
 
-  /** Whether applying has stopped at a command whose version the state machine has dropped. */
+  /**
+   * Returns true if applying has stopped at a command that must be applied under a version that
+   * this peer's state machine no longer implements.
+   */
   public boolean needsDroppedVersion() {
     return needsDroppedVersion && failedEntry.isPresent();
   }
 
   /**
-   * The index of the last applied entry that raised the version or ended the rules of release
-   * 0.3.0; 0 if this applier has applied no such entry. Until a snapshot includes that entry, a
-   * restart needs the former rules.
+   * Returns the index of the last applied entry that raised the state machine version or switched
+   * off the rules of release 0.3.0, or 0 if this applier has applied no such entry. Until a
+   * snapshot includes that entry, a restart replays earlier entries and therefore needs the code
+   * for the previous rules.
    */
   public LogIndex rulesChangedAt() {
     return rulesChangedAt;
   }
 
   /**
-   * An index after which no applied entry has changed what a restore takes from a snapshot: the
-   * state, the timers and the version. Sessions do not count, because a restore discards them.
+   * Returns an index after which no applied entry has changed the state machine's state, the timers
+   * or the version in effect. These are the parts of a snapshot that a restore from a backup uses.
    *
-   * <p>The time that passes while a timer is pending does not count either.
+   * <p>Changes to client sessions are ignored, because such a restore discards the sessions. The
+   * time that passes while a timer is pending does not count as a change either.
    */
   public LogIndex lastChanged() {
     return lastChanged.max(rulesChangedAt);
@@ -170,16 +223,17 @@ public final class Applier<State> {
   }
 
   /**
-   * The replicated state of a peer for a snapshot (§7).
+   * The replicated state of a peer, as it is stored in a snapshot (§7).
    *
-   * @param position the position of the last applied entry
+   * @param position the term and index of the last applied entry
    * @param sessions the encoded session table
    */
   public record CapturedState(
       LogPosition position, Object machineState, Bytes sessions, RuntimeState runtime) {}
 
   /**
-   * Captures the current state, so that another thread can write it.
+   * Captures the current state, so that another thread can write it to a snapshot while further
+   * entries are applied.
    *
    * @param freeze returns a copy or view of the state that later commands do not change
    */
@@ -199,13 +253,19 @@ public final class Applier<State> {
     return notifications;
   }
 
-  /** The state machine's current state. Later commands may change it in place. */
+  /**
+   * Returns the state machine's current state. Later commands may modify the returned object in
+   * place.
+   */
   public Object machineState() {
     return state;
   }
 
-  /** Replaces the state by that of a snapshot (§7). */
-  @SuppressWarnings("unchecked") // The state machine's own SnapshotFormat has read the state.
+  /**
+   * Replaces the state machine's state, the sessions and the runtime state with the contents of a
+   * snapshot (§7).
+   */
+  @SuppressWarnings("unchecked") // The state machine's own SnapshotFormat created this object.
   public void restore(CapturedState snapshot) {
     state =
         (State)
@@ -222,31 +282,36 @@ public final class Applier<State> {
   }
 
   /**
-   * The committed entry that this peer cannot apply, with the reason. Other peers may have applied
-   * the entry, so skipping it could make the states diverge.
+   * A committed entry that this peer cannot apply, and the reason. The peer must not skip the entry
+   * on its own, because other peers may have applied it and the states would diverge.
    *
-   * @param mayHaveChanged whether the command handler had returned a new state before the failure,
-   *     or was interrupted by an I/O error. The applier has gone back to the previous state object,
+   * @param mayHaveChanged true if the command handler had returned a new state before the failure,
+   *     or was interrupted by an I/O error. The applier has reverted to the previous state object,
    *     which undoes the command only if the state is immutable
    */
   public record FailedEntry(LogIndex index, String reason, boolean mayHaveChanged) {}
 
-  /** The entry at which the last call of {@link #applyCommitted} failed; empty if it succeeded. */
+  /**
+   * Returns the entry at which the last call of {@link #applyCommitted} failed, or empty if that
+   * call did not fail.
+   */
   public Optional<FailedEntry> failedEntry() {
     return failedEntry;
   }
 
   /**
-   * Applies committed entries. Applying stops at an entry that cannot be applied. That entry does
-   * not change the state, and the next call tries the entry again.
+   * Applies the committed entries that have not been applied yet. If an entry cannot be applied,
+   * this method reverts to the previous state object, records a {@link FailedEntry} and returns.
+   * The next call retries that entry.
    *
-   * <p>A command that a committed {@code SKIP} entry names is not applied. While the {@code SKIP}
-   * entry is in the log but not committed, applying stops before the command, because it is
-   * undecided whether the other peers apply the command.
+   * <p>An operator can make all peers skip a command by means of a {@code SKIP} entry. If a
+   * committed {@code SKIP} entry refers to a command, the command is not applied. While the {@code
+   * SKIP} entry is in the log but not committed, applying stops before the command, because it is
+   * not yet decided whether the other peers will apply the command.
    *
    * @param mayContinue receives the number of entries that this call has applied so far, and
-   *     returns whether to apply another; it is not asked before the first entry
-   * @return whether more entries can be applied now
+   *     returns whether to apply another entry. It is not called before the first entry
+   * @return true if more entries can be applied immediately
    */
   public boolean applyCommitted(RaftLog log, IntPredicate mayContinue, Listener listener) {
     failedEntry = Optional.empty();
@@ -319,7 +384,11 @@ public final class Applier<State> {
     return Outcome.NOTHING;
   }
 
-  /** The timer ends even if its command fails or is skipped, because it would fail again. */
+  /**
+   * Applies a {@code TIMER} entry: removes the timer and applies the timer's command. Does nothing
+   * if the timer is no longer pending. The timer is removed even if its command fails or is
+   * skipped, because the timer would otherwise fire again with the same result.
+   */
   private Outcome fire(LogIndex index, LogEntry entry, boolean skipped) {
     var timer = runtime.timers().firedBy(TimerEntry.of(entry)).orElse(null);
     if (timer == null) {
@@ -384,10 +453,13 @@ public final class Applier<State> {
   }
 
   /**
-   * Returns the serialized values of an effect; empty if there are none, or if they are lost. The
-   * command takes effect in either case, so that its outcome does not depend on the serializers.
+   * Serializes the values that a command's effect publishes. Returns empty if there are no values,
+   * or if they cannot be sent to subscribers, in which case the loss is recorded in {@link
+   * #losing}. The command takes effect in both cases, so that its outcome does not depend on the
+   * serializers.
    *
-   * @throws CommandFailed if release 0.3.0 has refused the command because of its values
+   * @throws CommandFailed if the rules of release 0.3.0 apply to the command, and that release
+   *     rejected the command because of its published values
    */
   private Optional<SerializedNotification> serializePublished(LogIndex index, List<Object> values) {
     if (values.isEmpty()) {
@@ -404,7 +476,10 @@ public final class Applier<State> {
     }
   }
 
-  /** The codec with which the release that accepted the current entry has serialized its effect. */
+  /**
+   * Returns the codec for the result and the effect of the current entry. If a leader of release
+   * 0.3.0 accepted the entry, the codec serializes exactly as that release did.
+   */
   private CommandCodec codecOfRules() {
     return runtime.hasLegacyRules() ? legacyCodec : codec;
   }
@@ -429,7 +504,7 @@ public final class Applier<State> {
   /**
    * Answers a query from the current state.
    *
-   * @throws CommandFailed when the handler fails
+   * @throws CommandFailed if the query handler fails
    */
   public Object answer(Query<?> query) {
     try {
@@ -438,15 +513,16 @@ public final class Applier<State> {
               Objects.requireNonNull(
                   queryHandler.answer(state, query), "The query handler must not return null."));
     } catch (ApplicationFailure e) {
-      // A query changes nothing and runs on this peer only, so any failure can be returned to the
-      // client.
+      // Return every kind of failure to the client. The states cannot diverge, because a query
+      // changes nothing and runs only on this peer.
       throw handlerFailed("query", e);
     }
   }
 
   /**
-   * Thrown when this peer cannot apply an entry that another peer may be able to apply. Skipping
-   * the entry would let their states diverge.
+   * Thrown when this peer cannot apply an entry that another peer may be able to apply, for example
+   * because a serializer is missing on this node. The applier stops at the entry, because skipping
+   * it could make the states of the peers diverge.
    */
   public static final class CannotApplyException extends RuntimeException {
     CannotApplyException(String message, Throwable cause) {

@@ -11,21 +11,24 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The binary format in which a session caches the outcome of a command, so that a repeated command
- * gets the same reply. Cached replies are part of snapshots, so every change of the format needs a
- * new code (the first byte). Below, {@code text:250} is a field of 250 bytes, and {@code 0:1} is
+ * Encodes and decodes the reply that a client session caches for a command, so that a retry of the
+ * command receives the same reply without being applied again (thesis §6.3).
+ *
+ * <p>Cached replies are stored in snapshots, so every change to the format requires a new code (the
+ * first byte). In the layout below, {@code text:250} is a field of 250 bytes, and {@code 0:1} is
  * the value 0 in one byte.
  *
  * <pre>
  *   result        0:1 result                      the bytes that the codec writes
  *   failed        1:1 text:250                    the message of the handler's exception
- *   result lost   2:1 text:250                    applied, but the result can't be serialized
+ *   result lost   2:1 text:250                    applied, but the result cannot be serialized
  *   discarded                                     empty, because the replies were too large
  * </pre>
  *
- * <p>A text is UTF-8, truncated or padded with zeros to a fixed size. The text may differ from peer
- * to peer, for example if it contains an object's address. The size is fixed because it decided
- * which sessions expire under the rules of release 0.3.0.
+ * <p>A text is encoded in UTF-8, and is truncated or padded with zeros to a fixed size. The text
+ * itself may differ from peer to peer, for example if it contains an object's address. Its size
+ * must not differ, because under the rules of release 0.3.0 the size of the cached replies decides
+ * which sessions expire.
  */
 final class CachedReply {
   private static final byte RESULT = 0;
@@ -52,7 +55,10 @@ final class CachedReply {
     }
   }
 
-  /** The cause is left out, because it does not fit into the text of a cached reply. */
+  /**
+   * Returns the error message for a command whose result cannot be serialized. The message omits
+   * the cause, because the cause does not fit into the fixed-size text of a cached reply.
+   */
   private static String lostResult(Outcome outcome) {
     return "The command took effect, but its result of the class "
         + outcome.result().getClass().getName()
@@ -60,9 +66,10 @@ final class CachedReply {
   }
 
   /**
-   * The outcome for the first reply to a command whose cached reply is {@code reply}. A failure has
-   * its cached form, so that a repeated command gets the same reply. A lost result also names the
-   * cause.
+   * Returns the outcome to send to the client when a command has just been applied and {@code
+   * reply} has been cached for it. A failure is returned in its cached form, so that the first
+   * attempt and a retry receive the same reply. If the result could not be serialized, this first
+   * reply additionally includes the cause.
    */
   static Outcome firstOutcome(Outcome outcome, Bytes reply, CommandCodec codec) {
     if (code(reply) == LOST) {
@@ -115,8 +122,9 @@ final class CachedReply {
   }
 
   /**
-   * The decoded result is only a reply to the client and not part of the state. A failure to decode
-   * it is therefore returned to the client and does not stop the peer.
+   * Deserializes a cached result. If that fails, the client receives {@code ResultLost} and the
+   * peer keeps running, because the decoded result is only a reply to the client and not part of
+   * the state.
    */
   private static Outcome decodeResult(Bytes result, CommandCodec codec) {
     try {

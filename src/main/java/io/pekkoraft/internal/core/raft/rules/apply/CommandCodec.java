@@ -4,26 +4,34 @@ import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure
 import io.pekkoraft.internal.core.common.util.Bytes;
 import org.jspecify.annotations.Nullable;
 
-/** Serializes the application's objects, such as commands and results. */
+/**
+ * Serializes and deserializes the application's objects, such as commands and results. This
+ * interface keeps the rules in this package independent of Pekko Serialization, which the
+ * implementation {@code PekkoCommandCodec} uses.
+ */
 public interface CommandCodec {
   /**
-   * @throws ApplicationFailure when the value has no serializer, or its serializer fails
+   * Serializes a value.
+   *
+   * @throws ApplicationFailure if the value has no serializer, or its serializer fails
    */
   Bytes encode(Object value);
 
   /**
    * Serializes the result of a command or query. Unlike other values, a result needs no serializer
-   * binding, because the class of its request declares its type.
+   * binding, because the class of the command or query declares the result's type.
    *
    * @param request the class of the command or query
-   * @throws ApplicationFailure when the result can't be serialized
+   * @throws ApplicationFailure if the result cannot be serialized
    */
   default Bytes encodeResult(Object result, Class<?> request) {
     return encode(result);
   }
 
   /**
-   * @throws ApplicationFailure when the bytes cannot be deserialized
+   * Deserializes the output of {@link #encode}.
+   *
+   * @throws ApplicationFailure if the bytes cannot be deserialized
    */
   Object decode(Bytes payload);
 
@@ -46,23 +54,30 @@ public interface CommandCodec {
     return encodeAndReadBack(value).bytes();
   }
 
-  /** Like {@link #encodeReadable}, but also returns what the check has read. */
+  /**
+   * Serializes and checks a value like {@link #encodeReadable}, and also returns the object that
+   * the check has deserialized.
+   */
   default Encoded encodeAndReadBack(Object value) {
     var bytes = encode(value);
     return new Encoded(bytes, decode(bytes));
   }
 
   /**
-   * Returns a codec that encodes exactly as version 0.3.0 did: it writes {@code CborSerializable}
-   * with Pekko's {@code jackson-cbor}, and rejects every value that has no serializer binding. An
-   * entry of that version must have the same effect when it is replayed.
+   * Returns a codec that encodes exactly as release 0.3.0 of this library did: it writes {@code
+   * CborSerializable} values with Pekko's {@code jackson-cbor} serializer, and rejects every value
+   * that has no serializer binding. This codec is needed because a log entry written by that
+   * release must have the same effect when it is replayed.
    */
   default CommandCodec asInRelease030() {
     return this;
   }
 
   /**
-   * @param readBack the value that {@code bytes} decode to; null if they needed no check
+   * A serialized value, together with the result of deserializing it again.
+   *
+   * @param readBack the object that was deserialized from {@code bytes}, or null if the check was
+   *     skipped, as it is for the library's own types
    */
   record Encoded(Bytes bytes, @Nullable Object readBack) {}
 }

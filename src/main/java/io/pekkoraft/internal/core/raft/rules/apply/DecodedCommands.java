@@ -7,23 +7,30 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that a leader has deserialized before it appended them, to check that they are
- * readable. It applies these objects, and so saves a second deserialization. They are never the
- * clients' own objects, which may differ from what the followers read.
+ * A cache of deserialized commands on the leader, which saves a second deserialization of each
+ * command. Before the leader appends a command, it deserializes the command's bytes to check that
+ * they are readable. The resulting object is kept here until the {@link Applier} applies the entry.
+ *
+ * <p>The cache never holds the object that the client submitted, because that object may differ
+ * from what the followers deserialize.
  */
 public final class DecodedCommands {
   private final Deque<Decoded> commands = new ArrayDeque<>();
 
   private record Decoded(long index, Command<?> command) {}
 
-  /** Keeps the command of the entry at {@code index}, which must follow those added before. */
+  /**
+   * Caches the command of the entry at {@code index}. The index must be higher than the indexes of
+   * all commands in the cache.
+   */
   public void add(LogIndex index, Command<?> command) {
     commands.addLast(new Decoded(index.value(), command));
   }
 
   /**
-   * Removes and returns the command of an entry; null if there is none. A second attempt to apply
-   * the entry thus gets a fresh object, even if the handler has modified the first.
+   * Removes and returns the command of the entry at {@code index}, or returns null if that command
+   * is not cached. Because the command is removed, a second attempt to apply the entry deserializes
+   * a fresh object, even if the command handler has modified the cached object.
    */
   @Nullable Command<?> take(LogIndex index) {
     while (!commands.isEmpty() && commands.peekFirst().index() <= index.value()) {
@@ -35,7 +42,10 @@ public final class DecodedCommands {
     return null;
   }
 
-  /** Call it when the leader steps down, because another leader may replace its entries. */
+  /**
+   * Removes all cached commands. This method must be called when the leader steps down, because the
+   * next leader may overwrite the entries to which the commands belong.
+   */
   public void clear() {
     commands.clear();
   }

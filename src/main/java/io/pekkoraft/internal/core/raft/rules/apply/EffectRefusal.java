@@ -3,12 +3,15 @@ package io.pekkoraft.internal.core.raft.rules.apply;
 import io.pekkoraft.RaftException.CommandFailed;
 
 /**
- * The errors for a committed command whose effect all peers refuse.
+ * Creates the errors for a committed command whose effect all peers reject, for example because the
+ * effect would exceed the maximum number of timers. The effect is what the command handler returns:
+ * the new state, the result, the timer changes and the published values.
  *
- * <p>A refused command stays in the log, and each replay decides again whether to refuse it. The
- * reason must therefore not depend on a serializer: a later release may add or change one, and the
- * command would take effect although its caller was told otherwise. Release 0.3.0 did refuse
- * effects for such reasons, so they still apply to its commands.
+ * <p>A rejected command stays in the log, and each replay of the log decides again whether to
+ * reject it. The decision must therefore not depend on a serializer. Otherwise a later release
+ * could add or change a serializer, and the command would take effect during a replay although its
+ * caller was told that it had failed. Release 0.3.0 of this library did reject effects because of
+ * their serialization, so those checks still apply to the commands that it accepted.
  */
 final class EffectRefusal {
   private EffectRefusal() {}

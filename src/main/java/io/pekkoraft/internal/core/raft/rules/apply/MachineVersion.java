@@ -3,14 +3,21 @@ package io.pekkoraft.internal.core.raft.rules.apply;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 
-/** The version of a peer's own state machine. */
+/**
+ * Reads and validates the range of versions that a peer's state machine implements, and creates the
+ * error messages for a peer whose group uses a version outside that range. Such a mismatch occurs,
+ * for example, if a node still runs an old release of the application after the group has switched
+ * to a newer version of the state machine.
+ */
 public final class MachineVersion {
   private static final String REMEDY = "Deploy a release with version ";
 
   private MachineVersion() {}
 
   /**
-   * @throws IllegalArgumentException if the machine's version is not valid
+   * Returns the newest version that the state machine implements.
+   *
+   * @throws IllegalArgumentException if that version is less than 1
    */
   public static int of(StateMachine<?> machine) {
     int version = ApplicationCode.call(machine::version);
@@ -22,9 +29,10 @@ public final class MachineVersion {
   }
 
   /**
-   * Returns the oldest version that the machine implements.
+   * Returns the oldest version that the state machine implements.
    *
-   * @throws IllegalArgumentException if that version is not valid
+   * @throws IllegalArgumentException if that version is less than 1 or greater than the state
+   *     machine's newest version
    */
   static int oldestOf(StateMachine<?> machine) {
     int oldest = ApplicationCode.call(machine::oldestVersion);
@@ -40,12 +48,18 @@ public final class MachineVersion {
     return oldest;
   }
 
-  /** Whether a message contains an {@link #outdatedReason} or a {@link #droppedReason}. */
+  /**
+   * Returns true if an error message reports a version mismatch, that is, if it contains a text
+   * from {@link #outdatedReason} or {@link #droppedReason}.
+   */
   public static boolean isMismatch(String message) {
     return message.contains(REMEDY);
   }
 
-  /** Why a peer applies no command of a version that its state machine no longer implements. */
+  /**
+   * Returns the error message for a peer that cannot apply a command, because its state machine no
+   * longer implements the version that the command needs.
+   */
   public static String droppedReason(int needed, int oldest) {
     return "The group needs the rules of version "
         + needed
@@ -59,7 +73,10 @@ public final class MachineVersion {
         + " or later.";
   }
 
-  /** Why a peer neither applies an entry nor loads a snapshot of a newer version. */
+  /**
+   * Returns the error message for a peer that cannot apply an entry or load a snapshot, because the
+   * group uses a newer version than the peer's state machine implements.
+   */
   public static String outdatedReason(int inEffect, int supported) {
     return "The group uses version "
         + inEffect

@@ -10,34 +10,43 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The latest values that a peer's commands have published, by log index. When the buffer is full,
- * the oldest values are discarded, whether or not a subscriber still needs them. So no subscriber
- * can hold the group back.
+ * Holds the values that recently applied commands have published, ordered by log index, so that
+ * subscribers can fetch them from this peer. The values of one command form a
+ * <em>notification</em>. When the buffer is full, the oldest notifications are discarded even if a
+ * subscriber still needs them, so a slow subscriber cannot slow down the group.
  *
- * <p>The buffer knows the last index whose values it lacks, and not merely where it begins. For
- * example, the command at index 40 publishes, 60 commands without values follow, and the peer
- * restarts from a snapshot at index 100. Its buffer is empty, but a subscriber at index 40 has
- * missed nothing. That is why a snapshot contains {@link #lastPublished}.
+ * <p>To decide whether a subscriber has missed a notification, the buffer tracks the index of the
+ * last notification that it does not hold. Knowing only the index at which the buffer starts would
+ * not be enough. For example, the command at index 40 publishes a value, the next 60 commands
+ * publish nothing, and the peer restarts from a snapshot at index 100. The buffer is then empty,
+ * but a subscriber that has received index 40 has missed nothing. For this reason, a snapshot
+ * stores {@link #lastPublished}.
  */
 public final class NotificationBuffer {
   private static final Comparator<Packed> BY_INDEX = Comparator.comparingLong(Packed::index);
 
-  /** In the order of the log. Those before {@link #first} are discarded, and are null. */
+  /**
+   * The buffered notifications, in log order. The elements before {@link #first} have been
+   * discarded and are null.
+   */
   private final List<Packed> buffered = new ArrayList<>();
 
   private int first;
   private long bytes;
   private long maxBytes;
 
-  /** The last index that has published values which the buffer lacks; 0 if there is none. */
+  /**
+   * The index of the last command that published values which are not in the buffer, or 0 if there
+   * is no such command.
+   */
   private LogIndex lastDiscarded = LogIndex.ZERO;
 
   private Optional<Loss> lastLoss = Optional.empty();
 
   /**
-   * A command that took effect, but whose values can't be sent to subscribers.
+   * Describes a command that took effect, but whose published values cannot be sent to subscribers.
    *
-   * @param problem a clause that names the cause and the remedy
+   * @param problem the cause and the remedy, worded to follow "because" in a message
    */
   public record Loss(LogIndex index, String problem) {
     public String description() {
@@ -48,26 +57,37 @@ public final class NotificationBuffer {
     }
   }
 
-  /** Records that the values of the command that was applied last are lost. */
+  /**
+   * Records that the values published by the most recently applied command cannot be sent to
+   * subscribers. This also discards all earlier notifications, so that no subscriber can read past
+   * the loss without noticing it.
+   */
   void lose(Loss loss) {
     discardThrough(loss.index());
     lastLoss = Optional.of(loss);
   }
 
-  /** The last command whose values this peer could not serialize; empty if there is none. */
+  /**
+   * Returns the last command whose published values this peer could not serialize or found too
+   * large, or empty if there is no such command.
+   */
   public Optional<Loss> lastLoss() {
     return lastLoss;
   }
 
   /**
-   * Sets the limit for the sum of {@link SerializedNotification#size}, which is 0 at first. The
-   * values of the latest command are kept even if they exceed it.
+   * Sets the capacity of the buffer, in bytes, as a limit on the sum of {@link
+   * SerializedNotification#size}. The initial capacity is 0. The newest notification is kept even
+   * if it exceeds the capacity.
    */
   public void limitTo(long maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  /** Adds the values of the command that was applied last. */
+  /**
+   * Adds the values published by the most recently applied command, and discards the oldest
+   * notifications if the buffer exceeds its capacity.
+   */
   void add(SerializedNotification published) {
 
     buffered.add(Packed.of(published));
@@ -83,7 +103,10 @@ public final class NotificationBuffer {
     }
   }
 
-  /** The index of the last applied command that has published values; 0 if there is none. */
+  /**
+   * Returns the index of the last applied command that published values, or 0 if there is no such
+   * command.
+   */
   public LogIndex lastPublished() {
     return buffered.isEmpty()
         ? lastDiscarded
@@ -91,10 +114,11 @@ public final class NotificationBuffer {
   }
 
   /**
-   * Continues after a snapshot. The buffer stays valid unless one of the commands that the peer has
-   * passed over has published values.
+   * Updates the buffer after the peer has loaded a snapshot. If the snapshot includes a command
+   * that published values and that this peer has not applied itself, the buffer would have a gap,
+   * so it is cleared. Otherwise the buffer is unchanged.
    *
-   * @param lastPublished the {@link #lastPublished} of the snapshot
+   * @param lastPublished the value of {@link #lastPublished} that is stored in the snapshot
    */
   void restore(LogIndex lastPublished) {
     if (lastPublished.isAfter(lastPublished())) {
@@ -109,14 +133,17 @@ public final class NotificationBuffer {
     lastDiscarded = index;
   }
 
-  /** Whether the buffer has the values of all applied commands after {@code index}. */
+  /**
+   * Returns true if the buffer holds the published values of all applied commands after {@code
+   * index}, so that a subscriber at that index has missed nothing.
+   */
   public boolean isCompleteAfter(LogIndex index) {
     return index.isAtLeast(lastDiscarded);
   }
 
   /**
-   * The next notifications after {@code index}, with up to {@link
-   * SerializedNotification#MAX_BYTES}.
+   * Returns the next buffered notifications after {@code index}, in log order, up to a total size
+   * of {@link SerializedNotification#MAX_BYTES}.
    */
   public List<SerializedNotification> after(LogIndex index) {
     var page = new ArrayList<SerializedNotification>();
@@ -134,10 +161,11 @@ public final class NotificationBuffer {
   }
 
   /**
-   * A {@link SerializedNotification} as two objects instead of six. The garbage collector copies
-   * each object of the buffer several times, because it outlives the young generation.
+   * A compact form of a {@link SerializedNotification}, which needs two heap objects instead of
+   * six. The number of objects matters because buffered notifications outlive the young generation,
+   * so the garbage collector copies each of their objects several times.
    *
-   * @param values each value after its length of four bytes
+   * @param values the serialized values, each preceded by its length in four bytes
    */
   private record Packed(long index, long size, byte[] values) {
     static Packed of(SerializedNotification published) {

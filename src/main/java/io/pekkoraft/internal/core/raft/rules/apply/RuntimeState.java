@@ -8,16 +8,22 @@ import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 
 /**
- * The replicated state that a group keeps for its state machine, besides the sessions. Immutable.
+ * The replicated state that the library maintains on behalf of a state machine, apart from the
+ * client sessions: the group's time, the pending timers and the state machine version. The {@link
+ * Applier} updates this state as it applies entries, and snapshots store it next to the
+ * application's state. Instances are immutable.
  *
- * @param stamp the time of the last applied entry
- * @param sessionMillis the part of the elapsed time in which the group had a leader. Sessions
- *     expire by it, because a client can't keep its session alive without a leader
- * @param version the version of the state machine that is in effect
- * @param restoredAt see {@link CommandContext#restoredAt()}
- * @param lastPublished the index of the last command that has published values; 0 if none has
- * @param hasLegacyRules whether the next commands were accepted by a leader of release 0.3.0, and
- *     must therefore be applied by the rules of that release
+ * @param stamp the timestamp of the last applied entry
+ * @param sessionMillis the part of the group's elapsed time during which the group had a leader, in
+ *     milliseconds. Session expiry is based on this time, because a client cannot keep its session
+ *     alive while there is no leader
+ * @param version the version of the state machine under which commands are currently applied
+ * @param restoredAt the index at which the group last started over, for example after a restore
+ *     from a backup; see {@link CommandContext#restoredAt()}
+ * @param lastPublished the index of the last command that published values to subscribers, or 0 if
+ *     there is no such command
+ * @param hasLegacyRules true if the next commands were accepted by a leader that ran release 0.3.0
+ *     of this library, and must therefore be applied by the rules of that release
  */
 public record RuntimeState(
     EntryTimestamp stamp,
@@ -32,9 +38,11 @@ public record RuntimeState(
           EntryTimestamp.ZERO, 0, TimerTable.EMPTY, 1, LogIndex.ZERO, LogIndex.ZERO, false);
 
   /**
-   * Advances the time to that of the next entry.
+   * Returns a copy whose time is advanced to the timestamp of the next entry.
    *
-   * @param isSameTerm whether the leader of the previous entry has appended it
+   * @param isSameTerm true if the next entry has the same term as the previous entry. Only then did
+   *     the group have a leader throughout, so that the time between the entries is added to {@code
+   *     sessionMillis}
    */
   RuntimeState at(EntryTimestamp next, boolean isSameTerm) {
     var withLeader = isSameTerm ? next.elapsedMillis() - stamp.elapsedMillis() : 0;

@@ -10,18 +10,30 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A notification as peers keep and send it: the serialized values that one command has published.
+ * The serialized values that one command has published to subscribers. Peers keep a notification in
+ * this form (see {@link NotificationBuffer}) and send it to subscribers, which call {@link
+ * #decode}.
  *
- * @param values in the order in which the command has published them
+ * @param index the log index of the command
+ * @param values the serialized values, in the order in which the command published them
  */
 public record SerializedNotification(LogIndex index, List<Bytes> values) {
-  /** The maximum {@link #size}. It fits into the smallest frame between nodes. */
+  /**
+   * The maximum {@link #size} of a notification, in bytes. A notification of this size fits into
+   * one network frame even with the smallest frame size limit between nodes.
+   */
   public static final int MAX_BYTES = 512 * 1024;
 
-  /** Counted for each value, so that a limit on the size also limits the number of values. */
+  /**
+   * The number of bytes that {@link #size} adds for each value, so that a limit on the size also
+   * limits the number of values.
+   */
   private static final int OVERHEAD_BYTES = 64;
 
-  /** Thrown if the values of a command can't be sent to subscribers. The message is a clause. */
+  /**
+   * Thrown if the values that a command has published cannot be sent to subscribers. The
+   * exception's message is worded to follow "because" in a longer message.
+   */
   public static final class UndeliverableException extends RuntimeException {
     private UndeliverableException(String problem) {
       super(problem);
@@ -29,10 +41,11 @@ public record SerializedNotification(LogIndex index, List<Bytes> values) {
   }
 
   /**
-   * Serializes the values of an effect. Each peer does so when it applies the command, because a
-   * subscriber may ask for the values later.
+   * Serializes the values that a command's effect publishes. Every peer does this when it applies
+   * the command, because a subscriber may request the values from that peer later.
    *
-   * @throws UndeliverableException if a value can't be serialized, or the values are too large
+   * @throws UndeliverableException if a value cannot be serialized, or the values exceed {@link
+   *     #MAX_BYTES}
    */
   public static SerializedNotification of(LogIndex index, List<Object> values, CommandCodec codec) {
     var published =
@@ -61,7 +74,7 @@ public record SerializedNotification(LogIndex index, List<Bytes> values) {
     }
   }
 
-  /** The size of the values in bytes, with an overhead for each. */
+  /** Returns the total size of the values in bytes, including a fixed overhead for each value. */
   public long size() {
     var size = 0L;
     for (var value : values) {
@@ -71,9 +84,11 @@ public record SerializedNotification(LogIndex index, List<Bytes> values) {
   }
 
   /**
-   * The notification for a subscriber to {@code type}; empty if no value has that type.
+   * Deserializes the values and returns a notification with the values that are instances of {@code
+   * type}, or empty if no value has that type.
    *
-   * @throws SubscriptionFailed if a value can't be deserialized, because it may have that type
+   * @throws SubscriptionFailed if a value cannot be deserialized. Such a value cannot be ignored,
+   *     because it may be of the requested type
    */
   public <T> Optional<Notification<T>> decode(Class<T> type, CommandCodec codec) {
     try {

@@ -15,8 +15,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Applies the entries of client sessions to the session table and to the state machine (thesis
- * §6.3).
+ * Applies the log entries of client sessions on behalf of the {@link Applier} (thesis §6.3).
+ * Sessions prevent a command from taking effect twice when a client retries it. For each command,
+ * the {@link SessionTable} decides whether this class passes the command to the state machine,
+ * returns the cached reply, or returns an error.
  */
 final class SessionApplier {
   private final Supplier<CommandCodec> codec;
@@ -35,9 +37,11 @@ final class SessionApplier {
   }
 
   /**
-   * Applies a session entry: a command, or the opening, keep-alive or closing of a session.
+   * Applies a session entry, which either contains a command or opens, keeps alive or closes a
+   * session.
    *
-   * @param nowMillis the time of the entry; see {@link RuntimeState#sessionMillis}
+   * @param nowMillis the time of the entry on the clock by which sessions expire; see {@link
+   *     RuntimeState#sessionMillis}
    * @param applyCommand applies a serialized command to the state machine
    */
   Outcome apply(LogEntry entry, long nowMillis, Function<Bytes, Outcome> applyCommand) {
@@ -60,8 +64,9 @@ final class SessionApplier {
   }
 
   /**
-   * Decodes a session entry. An entry that can't be decoded must not be skipped: another peer may
-   * have applied it, and the states of the two peers would diverge.
+   * Decodes a session entry, or throws {@code CannotApplyException} to stop the applier. An entry
+   * that cannot be decoded must not be skipped, because another peer may have applied it, and the
+   * states of the two peers would diverge.
    */
   private static SessionEntry decode(LogEntry entry) {
     try {

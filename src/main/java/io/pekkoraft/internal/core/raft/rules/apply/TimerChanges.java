@@ -15,10 +15,17 @@ import java.util.Locale;
 import java.util.function.BooleanSupplier;
 
 /**
- * Carries out the starts and cancellations of an effect. All peers must refuse the same effects, so
- * the limits are constants instead of settings. The limits on bytes depend on the serializers, so
- * they apply only to the commands of release 0.3.0; see {@link EffectRefusal}. Since then, the
- * leader rejects commands before it logs them while the timers exceed {@link #MAX_TOTAL_BYTES}.
+ * Starts and cancels the timers that a command's effect specifies, and enforces the limits on
+ * timers. A timer is part of the replicated state, and holds a command that the group applies when
+ * the timer fires.
+ *
+ * <p>An effect that exceeds a limit is rejected. All peers must reject the same effects, so the
+ * limits are constants instead of settings.
+ *
+ * <p>Sizes in bytes depend on the serializers, so this class enforces the size limits only for
+ * commands that release 0.3.0 of this library accepted; see {@link EffectRefusal}. In later
+ * releases, the leader instead rejects new commands before appending them to the log, for as long
+ * as the pending timers exceed {@link #MAX_TOTAL_BYTES}.
  */
 public final class TimerChanges {
   static final int MAX_TIMERS = 1_000_000;
@@ -31,8 +38,11 @@ public final class TimerChanges {
   private final BooleanSupplier canUndo;
 
   /**
-   * @param canUndo whether the change of the state can be undone after the handler has returned. If
-   *     not, the effect can't be refused: the limits do not apply
+   * Creates an instance that serializes the commands of timers with {@code codec}.
+   *
+   * @param canUndo returns whether the command's change to the state can still be undone after the
+   *     handler has returned. If the change cannot be undone, the effect cannot be rejected, so the
+   *     limits are not enforced
    */
   public TimerChanges(CommandCodec codec, BooleanSupplier canUndo) {
     this.codec = codec;
@@ -40,9 +50,10 @@ public final class TimerChanges {
   }
 
   /**
-   * Returns the timers after the changes of the command at {@code index}.
+   * Returns the timer table that results from applying the timer changes of the command at {@code
+   * index}.
    *
-   * @throws CommandFailed if the effect is refused
+   * @throws CommandFailed if the effect is rejected, for example because it exceeds a limit
    */
   public TimerTable apply(List<TimerChange> changes, LogIndex index, RuntimeState before) {
     var timers = before.timers();
@@ -69,7 +80,9 @@ public final class TimerChanges {
         timers = timers.without(change.name());
       }
     }
-    // Changes in place may have exceeded the limits, and cancellations must still be possible.
+    // Skip the check if the effect only cancels timers. Commands that modified the state in place
+    // could not be rejected and may have exceeded the limits, and cancelling timers must still be
+    // possible then.
     if (!changes.stream().allMatch(TimerChange.Cancel.class::isInstance)) {
       requireWithinLimits(timers, before);
     }
@@ -92,8 +105,10 @@ public final class TimerChanges {
   }
 
   /**
-   * Serializes the command of a timer. If that fails, the peer stops applying: it can neither drop
-   * the timer nor refuse the effect, because a peer that has the serializer would start the timer.
+   * Serializes the command of a timer. If serialization fails, the peer stops applying entries. It
+   * can neither drop the timer nor reject the effect, because a peer that has the serializer would
+   * start the timer. The exception is a command that release 0.3.0 accepted: its effect is
+   * rejected, as in that release, if the failure is deterministic and the command can be undone.
    */
   private Bytes encode(Command<?> command, RuntimeState before) {
     Bytes bytes;

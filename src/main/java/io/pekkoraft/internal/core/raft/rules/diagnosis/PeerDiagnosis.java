@@ -24,8 +24,11 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Derives the problems of a peer from its facts. Causes come before their effects, because a health
- * check takes the first problem as the reason.
+ * Derives the list of a peer's current problems from its {@link PeerFacts}, to explain to an
+ * operator why the peer (one member of a Raft group) is unhealthy or is not making progress.
+ *
+ * <p>Causes are listed before their effects, because a health check reports the first problem as
+ * the reason. For example, a stalled disk is listed before the peer's lag behind the leader.
  */
 public final class PeerDiagnosis {
   private final PeerFacts facts;
@@ -40,6 +43,9 @@ public final class PeerDiagnosis {
   }
 
   /**
+   * Returns the explanation for a running peer, which contains the peer's status and its current
+   * problems.
+   *
    * @param settings the limits and timeouts with which the facts are compared
    */
   public static Explanation about(PeerFacts facts, PeerSettings settings) {
@@ -49,13 +55,18 @@ public final class PeerDiagnosis {
       diagnosis.checkResources();
       diagnosis.checkProgress();
     } else {
-      diagnosis.problems.addAll(facts.failures()); // They may be why it can't be added.
+      diagnosis.problems.addAll(facts.failures()); // A failure may prevent adding the peer.
     }
     facts.leader().ifPresent(diagnosis::checkLeader);
     return explanation(facts.status(), diagnosis.problems);
   }
 
-  /** For a peer that reads its journal, or waits for its group. */
+  /**
+   * Returns the explanation for a peer that is still starting, because it is reading its journal or
+   * waiting to join its group.
+   *
+   * @param elapsed the time since the peer started
+   */
   public static Explanation whileRecovering(RaftStatus status, Duration elapsed) {
     var reading = Problem.of(Kind.RECOVERING, "has been reading its journal for " + ms(elapsed));
     return explanation(status, List.of(groupProblem(status).orElse(reading)));
@@ -134,7 +145,8 @@ public final class PeerDiagnosis {
           "falls behind, because it has a full disk",
           "Enlarge the disk.");
     } else if (!status.hasCaughtUp()) {
-      // The difference of these indexes is no count of entries if a restore lies between them.
+      // Report both indexes instead of their difference. A restore from a backup makes the indexes
+      // jump, so the difference is not always a number of entries.
       add(
           Kind.CATCHING_UP,
           "is catching up: it has applied index "
@@ -142,7 +154,8 @@ public final class PeerDiagnosis {
               + ", and must reach "
               + status.catchUpTarget());
     }
-    // The entries before the log are not applied one by one, because a snapshot replaces them.
+    // Do not count the entries before the start of the log, because a snapshot replaces them and
+    // they are not applied one by one.
     var appliedInLog = Math.max(status.lastApplied().value(), status.firstIndex().value() - 1);
     var unapplied = status.commitIndex().value() - appliedInLog;
     if (unapplied > settings.limits().lagThreshold()) {
@@ -193,7 +206,12 @@ public final class PeerDiagnosis {
     status.followers().forEach(this::checkFollower);
   }
 
-  /** The problem of a leader whose quorum needs these voters, whose disks are nearly full. */
+  /**
+   * Returns the problem of a leader that rejects writes because it cannot reach a quorum without
+   * voters whose disks are nearly full.
+   *
+   * @param full the voters whose disks are nearly full
+   */
   public static Problem writesRefused(SortedSet<PeerId> full) {
     return Problem.of(
             Kind.WRITES_REFUSED,

@@ -13,21 +13,25 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 
 /**
- * The facts that a peer knows about itself at one moment; the input of {@link PeerDiagnosis}.
+ * A peer's own view of its state at one moment. {@link PeerDiagnosis} derives the peer's problems
+ * from these facts.
  *
- * @param leaderlessFor the duration for which the peer has known no leader; empty if it knows one
- * @param diskWaitingFor how long the current write has been waiting for the disk; zero if no write
- *     is in progress
- * @param memory the memory budget that all peers of the actor system share
- * @param preparingToStop whether the peer is about to be stopped
- * @param votes the peers that have granted a vote or pre-vote; empty if the peer is neither a
- *     candidate nor a pre-candidate
- * @param incomingSnapshot the position of the snapshot that the leader is sending to this peer
- * @param leader the facts that only a leader knows; empty for other roles
- * @param failures the problems of an entry that cannot be applied, and of failed snapshots, timers
- *     and leader's actors
+ * @param leaderlessFor how long the peer has been without a known leader, or empty if it knows a
+ *     leader
+ * @param diskWaitingFor how long the current write has been waiting for the disk, or zero if no
+ *     write is in progress
+ * @param memory the peer's use of the memory budget that all peers of the actor system share
+ * @param preparingToStop true if the peer is about to be stopped
+ * @param votes the peers that have granted this peer a vote or pre-vote, or empty if this peer is
+ *     neither a candidate nor a pre-candidate
+ * @param incomingSnapshot the position of the snapshot that the leader is sending to this peer, or
+ *     empty if no snapshot is being received
+ * @param leader the facts that only a leader has, or empty in the other roles
+ * @param failures the problems that other components of the peer have detected: an entry that
+ *     cannot be applied, and failures of snapshots, of timers and of the application's actors that
+ *     run on the leader
  * @param otherGroups the peers of other groups that have recently sent messages to this peer, each
- *     with the id of its group
+ *     mapped to the id of its group
  */
 public record PeerFacts(
     RaftStatus status,
@@ -42,28 +46,34 @@ public record PeerFacts(
     SortedMap<PeerId, GroupId> otherGroups) {
 
   /**
-   * A follower whose state differs from the leader's after the same entry.
+   * Describes a follower whose state differs from the leader's state after both have applied the
+   * same entries.
    *
-   * @param equalAt the index of the last comparison with equal states; {@link LogIndex#ZERO} if
-   *     there was none
-   * @param differentAt the index of the first comparison after {@code equalAt} that found different
-   *     states
+   * @param equalAt the log index of the last comparison that found equal states, or {@link
+   *     LogIndex#ZERO} if no comparison did
+   * @param differentAt the log index of the first comparison after {@code equalAt} that found
+   *     different states
    */
   public record Difference(PeerId follower, LogIndex equalAt, LogIndex differentAt) {}
 
-  /** The bytes of the memory budget that the peer holds, and its limit. */
+  /**
+   * A peer's use of the memory budget that all peers of the actor system share.
+   *
+   * @param used the number of bytes that the peer uses
+   * @param max the peer's limit, in bytes
+   */
   public record Memory(long used, long max) {}
 
   /**
-   * The facts that only a leader knows.
+   * The facts that are available only while a peer is the leader.
    *
    * @param silentFor the time since the last reply of each follower
    * @param firstIndexOfTerm the index of the first entry of the leader's term
-   * @param pendingCommands the number of commands without a reply
-   * @param successor the peer to which leadership is being transferred
-   * @param stateDifferences the followers whose state differs from the leader's after the same
-   *     entries
-   * @param fullVoters the voters because of whose disks writes are refused
+   * @param pendingCommands the number of commands to which the leader has not replied yet
+   * @param successor the transfer target, or empty if no leadership transfer is in progress
+   * @param stateDifferences the followers whose state differs from the leader's state after the
+   *     same entries
+   * @param fullVoters the voters whose full disks cause the leader to reject writes
    */
   public record LeaderFacts(
       SortedMap<PeerId, Duration> silentFor,

@@ -7,14 +7,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Merges the problems that a peer has in several groups, because one fault affects them alike. */
+/**
+ * Merges identical problems from different groups into one problem that lists all affected groups.
+ * A node runs peers of many groups, so a single fault, such as a full disk, would otherwise appear
+ * once for each group in health and status reports.
+ *
+ * <p>Two problems are identical if they concern the same peer and nodes, and have the same text
+ * apart from measured values.
+ */
 public final class SameProblems {
-  /** Measured values, in which one problem differs from group to group. */
+  /**
+   * Matches the measured values in a problem's text, such as "250 ms". They are ignored in the
+   * comparison, because they differ from group to group even if the cause is the same.
+   */
   private static final Pattern MEASURED = Pattern.compile("\\d+ (ms|entries)");
 
   private SameProblems() {}
 
-  /** Keeps the order. A merged problem has the text of the first of its groups. */
+  /**
+   * Merges identical problems, and returns the results in the order of their first occurrence. A
+   * merged problem has the text of its first occurrence.
+   */
   public static List<Problem> merge(Stream<Problem> problems) {
     var same =
         problems.collect(

@@ -5,12 +5,15 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * A clock for deciding whether another peer or node is silent. The clock stops while the actor that
- * owns it is busy, paused or short of CPU time, because messages from other peers or nodes may be
- * waiting unread in the actor's mailbox during that time.
+ * A clock for timeouts that decide whether another peer or node has stopped responding. The clock
+ * stops while the actor that owns it is busy, paused or short of CPU time, because messages from
+ * the other side may be waiting unread in the actor's mailbox during that time. With an ordinary
+ * clock, for example, a follower could conclude after a long garbage collection pause that its
+ * healthy leader has failed.
  *
- * <p>The clock follows the monotonic clock, but stops when the actor's next timer is overdue by a
- * grace period. It continues when the actor handles that timer's message.
+ * <p>The actor reports its timer through {@link #timerSet} and {@link #timerFired}. The clock
+ * follows the monotonic clock until the timer is overdue by a grace period. The clock then stops,
+ * and resumes when the actor handles the timer's message.
  *
  * <p>Leases must not use this clock, because they expire in real time.
  */
@@ -23,16 +26,21 @@ public final class MailboxClock {
   private boolean isTimerSet;
 
   /**
+   * Creates a clock that does not report late timers.
+   *
    * @param nanoTime a monotonic clock, in nanoseconds
-   * @param grace how late a timer may be before the clock stops: the usual delay of a timer on an
-   *     idle machine
+   * @param grace how late a timer may be before the clock stops. This should be the usual delay of
+   *     a timer on an idle machine
    */
   public MailboxClock(LongSupplier nanoTime, Duration grace) {
     this(nanoTime, grace, delayNanos -> {});
   }
 
   /**
-   * @param onLateTimer receives the delay beyond {@code grace} of each late timer, in nanoseconds
+   * Creates a clock that reports each late timer to a callback.
+   *
+   * @param onLateTimer receives the amount by which a timer's delay exceeded {@code grace}, in
+   *     nanoseconds
    */
   public MailboxClock(LongSupplier nanoTime, Duration grace, LongConsumer onLateTimer) {
     this.onLateTimer = onLateTimer;
@@ -40,7 +48,10 @@ public final class MailboxClock {
     this.graceNanos = grace.toNanos();
   }
 
-  /** A clock for manual time, where a late timer shows a jump of the time, and no busy actor. */
+  /**
+   * Returns a clock that never stops, for tests that advance the time manually. In such a test, a
+   * late timer means that the time has jumped, and not that the actor was busy.
+   */
   public static MailboxClock neverStopping(LongSupplier nanoTime) {
     return new MailboxClock(nanoTime, Duration.ofNanos(Long.MAX_VALUE / 2));
   }
@@ -52,8 +63,8 @@ public final class MailboxClock {
   }
 
   /**
-   * Records that a timer was set to fire after {@code wait}. The new timer replaces the previous
-   * one.
+   * Records that the actor has scheduled a timer to fire after {@code wait}. The new timer replaces
+   * the previous timer.
    */
   public void timerSet(Duration wait) {
     timerFired();
@@ -62,9 +73,10 @@ public final class MailboxClock {
   }
 
   /**
-   * Records that the timer's message is being handled.
+   * Records that the actor is handling the timer's message. If the clock had stopped, it resumes.
    *
-   * @return the delay beyond {@code grace}; zero if the timer was on time
+   * @return the amount by which the timer's delay exceeded the grace period, or zero if the timer
+   *     was on time
    */
   public Duration timerFired() {
     var delayNanos = isTimerSet ? nanoTime.getAsLong() - stoppedNanos - stopsAt : 0;

@@ -3,13 +3,17 @@ package io.pekkoraft.internal.core.raft.rules.election;
 import java.time.Duration;
 
 /**
- * Tracks the longest delay in the current and the previous window of 10 seconds, so that timeouts
- * can be adapted to that delay. A mean would hide rare stalls among thousands of short delays.
+ * Tracks the longest delay that was observed recently, so that a timeout can be adapted to it.
+ * Examples of such delays are late timers and network round-trip times. The maximum is used because
+ * a mean would hide rare stalls among thousands of short delays.
+ *
+ * <p>Time is divided into windows of 10 seconds, and a delay counts as recent if it ended in the
+ * current or the previous window.
  */
 public final class RecentDelays {
   private static final long WINDOW_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** The number of the window in which the latest delay ended. */
+  /** The number of the 10-second window in which the most recently recorded delay ended. */
   private long window;
 
   private long longestInWindow;
@@ -26,7 +30,12 @@ public final class RecentDelays {
     longestInWindow = Math.max(longestInWindow, delay.toNanos());
   }
 
-  /** The longest recent delay at {@code now}, a reading of a monotonic clock in nanoseconds. */
+  /**
+   * Returns the longest delay that ended in the current or the previous window, or zero if no delay
+   * was recorded in these windows.
+   *
+   * @param now the current time of a monotonic clock, in nanoseconds
+   */
   public Duration longest(long now) {
     var current = Math.floorDiv(now, WINDOW_NANOS);
     if (current > window + 1) {

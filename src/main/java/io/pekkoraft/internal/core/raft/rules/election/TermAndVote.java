@@ -40,7 +40,10 @@ public record TermAndVote(Term term, Optional<PeerId> votedFor) {
     return new TermAndVote(term, Optional.of(candidate));
   }
 
-  /** Whether the peer has not voted in this term, or has voted for {@code candidate} (§5.2). */
+  /**
+   * Returns true if the peer has not voted in this term, or has already voted for {@code candidate}
+   * (§5.2).
+   */
   public boolean mayVoteFor(PeerId candidate) {
     return votedFor.isEmpty() || votedFor.get().equals(candidate);
   }

@@ -5,7 +5,10 @@ import io.pekkoraft.admin.Configuration;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Counts the votes or pre-votes of one election. */
+/**
+ * Counts the votes that a candidate receives in one election, or the pre-votes that a pre-candidate
+ * receives, and determines whether they form a quorum of the group's configuration (§5.2).
+ */
 public final class VoteTally {
   private final Configuration configuration;
   private final SortedSet<PeerId> granted = new TreeSet<>();

@@ -18,9 +18,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive log entries, serialized into one array. {@link LogEntry} objects are created only
- * when they are read, because a log may hold millions of entries. A <em>slot</em> is the place of
- * an entry in the batch, counted from 0.
+ * A sequence of consecutive log entries, serialized into one byte array. Entries are held in
+ * memory, written to the journal and sent to followers in this form. A {@link LogEntry} object is
+ * created only when an entry is read, because a log may hold millions of entries.
+ *
+ * <p>A <em>slot</em> is the zero-based position of an entry within the batch. In the layout below,
+ * sizes are in bytes, and {@code stamp} is the optional {@link EntryTimestamp}.
  *
  * <pre>
  *   entry   := term (8 bytes) kind (1) size (4) stamp? payload (size)     all big endian
@@ -36,17 +39,17 @@ public final class EntryBatch implements Iterable<LogEntry> {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
-  /** The offsets of the fields within an entry, in bytes. */
+  /** The byte offset of the kind field within a serialized entry. */
   private static final int KIND_OFFSET = Long.BYTES;
 
   private static final int SIZE_OFFSET = KIND_OFFSET + 1;
 
-  /** The bit of the kind's byte that is set if the entry has a stamp. */
+  /** The flag in an entry's kind byte that is set if the entry has a timestamp. */
   private static final int STAMPED = 0x80;
 
   /**
-   * The {@code starts} array that all batches with one entry share, because a log may hold millions
-   * of such batches.
+   * The {@code starts} array of a batch with a single entry. All such batches share this array to
+   * save memory, because a log may hold millions of them.
    */
   private static final int[] SINGLE_ENTRY_STARTS = {0};
 
@@ -56,8 +59,9 @@ public final class EntryBatch implements Iterable<LogEntry> {
   private final int[] starts;
 
   /**
-   * A bit set of the entries' kinds; see {@link #bit}. After slicing, it may include kinds that no
-   * entry has.
+   * A bit set of the entry kinds that occur in this batch (see {@link #bit}), which lets a search
+   * for one kind skip the whole batch. A slice inherits the set of the original batch, so the set
+   * may include kinds that no entry has.
    */
   private final int kinds;
 
@@ -104,9 +108,10 @@ public final class EntryBatch implements Iterable<LogEntry> {
   }
 
   /**
-   * Decodes the result of {@link #packed()}.
+   * Creates a batch from the bytes that {@link #packed()} returned.
    *
-   * @throws IllegalArgumentException when the bytes are not valid entries, or their terms decrease
+   * @throws IllegalArgumentException if the bytes are not valid entries, or if the terms of the
+   *     entries decrease
    */
   public static EntryBatch unpack(Bytes packed) {
     if (packed.size() == 0) {
@@ -168,7 +173,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
     return 1 << kind.code();
   }
 
-  /** Joins consecutive batches into one. */
+  /** Concatenates consecutive batches into a single batch. */
   public static EntryBatch concat(List<EntryBatch> batches) {
     if (batches.size() == 1) {
       return batches.get(0);
@@ -193,14 +198,14 @@ public final class EntryBatch implements Iterable<LogEntry> {
     return new EntryBatch(Bytes.wrap(buffer.array()), starts, kinds);
   }
 
-  /** Returns the entries after the first {@code count}. */
+  /** Returns a batch without the first {@code count} entries of this batch. */
   public EntryBatch drop(int count) {
     return slice(count, size());
   }
 
   /**
-   * Returns the entries {@code from} (inclusive) to {@code to} (exclusive), counted from 0. They
-   * share the bytes of this batch.
+   * Returns a batch with the entries from slot {@code from} (inclusive) to slot {@code to}
+   * (exclusive). The result shares its bytes with this batch.
    */
   EntryBatch slice(int from, int to) {
     if (from == 0 && to == size()) {
@@ -219,15 +224,16 @@ public final class EntryBatch implements Iterable<LogEntry> {
   }
 
   /**
-   * The end (exclusive) of the longest slice that begins at {@code from}, ends at {@code to} or
-   * earlier, and has at most {@code maxBytes} bytes.
+   * Returns the end slot (exclusive) of the longest slice that starts at {@code from}, ends at or
+   * before {@code to}, and has at most {@code maxBytes} bytes.
    */
   int endOfSlice(int from, int to, int maxBytes) {
     var limit = (long) starts[from] + maxBytes;
     if (end(to - 1) <= limit) {
       return to;
     }
-    // An entry ends where the next one starts.
+    // Search the start offsets for the last entry that fits, because each entry ends where the next
+    // entry starts.
     var found = Arrays.binarySearch(starts, from, to, (int) limit);
     return found >= 0 ? found : -found - 2;
   }
@@ -237,7 +243,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
     return slot + 1 == size() ? packed.size() : starts[slot + 1];
   }
 
-  /** The entry at {@code slot}. */
+  /** Creates a {@link LogEntry} for the entry at {@code slot}, without copying the payload. */
   LogEntry entry(int slot) {
     var size = (int) INT.get(packed.array(), arrayOffset(slot) + SIZE_OFFSET);
     var payload = new Bytes(packed.array(), packed.offset() + end(slot) - size, size);
@@ -254,7 +260,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
         (long) LONG.get(packed.array(), offset + Long.BYTES));
   }
 
-  /** The stamp of the last entry that has one. */
+  /** Returns the last entry timestamp in this batch, or empty if no entry has a timestamp. */
   public Optional<EntryTimestamp> lastStamp() {
     for (var slot = size() - 1; slot >= 0; slot--) {
       var stamp = stamp(slot);
@@ -265,7 +271,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
     return Optional.empty();
   }
 
-  /** The term of the entry at {@code slot}, counted from 0. */
+  /** Returns the term of the entry at {@code slot}, the zero-based position within this batch. */
   public Term term(int slot) {
     return new Term((long) LONG.get(packed.array(), arrayOffset(slot)));
   }
@@ -278,7 +284,10 @@ public final class EntryBatch implements Iterable<LogEntry> {
     return packed.offset() + starts[slot];
   }
 
-  /** Passes each entry of {@code kind} to {@code action}, with its slot. */
+  /**
+   * Calls {@code action} for each entry of the given kind, passing the entry and its zero-based
+   * position within this batch.
+   */
   public void forEach(Kind kind, ObjIntConsumer<LogEntry> action) {
     if ((kinds & bit(kind)) == 0) {
       return;
@@ -290,7 +299,10 @@ public final class EntryBatch implements Iterable<LogEntry> {
     }
   }
 
-  /** Returns a batch in which each entry of {@code kind} is mapped by {@code replacement}. */
+  /**
+   * Returns a batch in which each entry of the given kind is replaced with the result of {@code
+   * replacement}.
+   */
   EntryBatch replace(Kind kind, UnaryOperator<LogEntry> replacement) {
     return (kinds & bit(kind)) == 0
         ? this

@@ -11,14 +11,20 @@ import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The entries of a log in memory. They are packed in batches, so that millions of entries need only
- * a few heap objects. A <em>slot</em> is the place of an entry in this list, counted from 0.
+ * The list in which a {@link RaftLog} holds its entries in memory. The entries are serialized into
+ * {@link EntryBatch} objects, so that millions of entries need only a few heap objects. An entry
+ * that is added individually stays an ordinary object until an operation packs it into a batch.
+ *
+ * <p>A <em>slot</em> is the zero-based position of an entry in this list, as opposed to its log
+ * index.
  */
 public final class EntryList extends AbstractList<LogEntry> implements RandomAccess {
-  /** The approximate heap size of the objects of an entry that is not packed yet, in bytes. */
+  /**
+   * The approximate heap overhead of an entry that has not been packed into a batch yet, in bytes.
+   */
   private static final int ENTRY_OBJECT_BYTES = 64;
 
-  /** The approximate heap size of the objects of a batch, in bytes. */
+  /** The approximate heap overhead of a batch, in bytes. */
   private static final int BATCH_OBJECT_BYTES = 112;
 
   /**
@@ -34,7 +40,10 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
   /** The number of entries in {@link #parts}. */
   private int packedCount;
 
-  /** The newest entries, which follow those in {@link #parts} and are not in a batch yet. */
+  /**
+   * The newest entries, which follow the entries in {@link #parts} and have not been packed into a
+   * batch yet.
+   */
   private final List<LogEntry> unpacked = new ArrayList<>();
 
   private long bytes;
@@ -43,7 +52,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
   private Part lastRead = EMPTY_PART;
 
   /**
-   * A batch and its place in the list.
+   * A batch and its position in the list.
    *
    * @param start the slot of the first entry of {@code batch}
    */
@@ -137,7 +146,10 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
     return lastRead;
   }
 
-  /** Passes each entry of {@code kind} to {@code action}, with its slot. */
+  /**
+   * Calls {@code action} for each entry of the given kind, passing the entry and its zero-based
+   * position in this list.
+   */
   void forEach(Kind kind, ObjIntConsumer<LogEntry> action) {
     packAll(DEFAULT_MAX_BATCH_BYTES);
     for (var part : parts) {
@@ -145,7 +157,10 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
     }
   }
 
-  /** Returns a new list in which each entry of {@code kind} is mapped by {@code replacement}. */
+  /**
+   * Returns a new list in which each entry of the given kind is replaced with the result of {@code
+   * replacement}.
+   */
   public EntryList replace(Kind kind, UnaryOperator<LogEntry> replacement) {
     packAll(DEFAULT_MAX_BATCH_BYTES);
     var replaced = new EntryList();
@@ -153,7 +168,10 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
     return replaced;
   }
 
-  /** A new list of the entries {@code from} (inclusive) to {@code to} (exclusive). */
+  /**
+   * Returns a new list with the entries from slot {@code from} (inclusive) to slot {@code to}
+   * (exclusive).
+   */
   public EntryList slice(int from, int to) {
     var slice = new EntryList();
     for (var part : parts) {
@@ -170,8 +188,9 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
   }
 
   /**
-   * Returns the entries {@code from} (inclusive) to {@code to} (exclusive) as one batch. If they
-   * exceed {@code maxBytes}, the batch has as many entries as fit, but at least one.
+   * Returns the entries from slot {@code from} (inclusive) to slot {@code to} (exclusive) as one
+   * batch. If these entries exceed {@code maxBytes}, the batch contains as many entries as fit, but
+   * at least one entry.
    */
   EntryBatch pack(int from, int to, int maxBytes) {
     if (to > packedCount) {

@@ -1,13 +1,18 @@
 package io.pekkoraft.internal.core.raft.rules.log;
 
 /**
- * The time at which a leader has appended an entry. A leader stamps its first entry, and then only
- * the first entry of each millisecond. An entry without a stamp has the time of the entry before
- * it. The entry that fires a timer with an instant always has a stamp.
+ * The time at which a leader appended a log entry. Storing the time in the log lets all peers use
+ * the same time when they apply the entry.
  *
- * @param elapsedMillis the group's elapsed time, by which timers fire and sessions expire. It never
- *     decreases along a log, and never advances faster than the leaders' monotonic clocks
- * @param wallMillis the leader's wall clock, in milliseconds since 1970. It may jump
+ * <p>To save space, a leader adds a timestamp only to its first entry and then to the first entry
+ * of each millisecond. An entry without a timestamp has the same time as the entry before it. An
+ * entry that fires a timer which was set for a wall-clock instant always has a timestamp.
+ *
+ * @param elapsedMillis the group's elapsed time in milliseconds, on which timer delays and session
+ *     expiry are based. It never decreases from one entry to the next, and never advances faster
+ *     than the leaders' monotonic clocks
+ * @param wallMillis the leader's wall-clock time, in milliseconds since 1970. It may jump forward
+ *     or backward
  */
 public record EntryTimestamp(long elapsedMillis, long wallMillis) {
   public static final EntryTimestamp ZERO = new EntryTimestamp(0, 0);

@@ -7,15 +7,16 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of the replicated log (§5.3). Its index follows from its place in the log or in a
- * batch.
+ * One entry of the replicated log (§5.3). An entry does not store its index, which follows from its
+ * position in the log or in a batch.
  *
  * @param term the term of the leader that created the entry
  * @param payload the content, whose format depends on {@code kind}
- * @param stamp null if the entry has the time of the entry before it
+ * @param stamp the time at which the leader appended the entry, or null if the entry has the same
+ *     time as the entry before it
  */
 public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimestamp stamp) {
-  /** The size in bytes of an entry without its stamp and payload. */
+  /** The serialized size of an entry without its timestamp and payload, in bytes. */
   public static final int HEADER_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
   /**
@@ -24,13 +25,16 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
    */
   public enum Kind {
     /**
-     * No operation. A leader appends one at the start of its term, to commit the entries of earlier
-     * terms (§8). It also appends one to mark the index at which the peers' states are compared.
+     * An entry without a command. A leader appends a no-op at the start of its term in order to
+     * commit the entries of earlier terms (§8). A leader also appends a no-op to mark an index at
+     * which the states of the peers are compared.
      */
     NO_OP(11),
     /** A command for the state machine. */
     COMMAND(1),
-    /** The configuration of the group from this entry on (§6). */
+    /**
+     * Contains the group's configuration (its members), which is in effect from this entry on (§6).
+     */
     CONFIGURATION(2),
     /** Opens a client session (thesis §6.3). */
     OPEN_SESSION(3),
@@ -49,16 +53,27 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
      * later entries. The payload is the index of the command. This kind is an extension of Raft.
      */
     SKIP(7),
-    /** Fires a timer, unless an earlier entry has cancelled or restarted it. */
+    /**
+     * Fires a timer of the state machine, which applies the timer's command. The entry does nothing
+     * if an earlier entry has cancelled or restarted the timer.
+     */
     TIMER(8),
-    /** Only carries a stamp, so that a restart loses little of the time that a timer has waited. */
+    /**
+     * Carries only a timestamp. While a timer is pending, the leader appends such entries to record
+     * the elapsed time in the log, so that a restart loses little of the time that the timer has
+     * already waited.
+     */
     CLOCK(9),
-    /** Raises the version of the state machine that is in effect. The payload is that version. */
+    /**
+     * Raises the version of the state machine under which the following commands are applied. The
+     * payload is the new version.
+     */
     VERSION(10),
     /**
-     * The no-op that release 0.3.0 wrote. Every leader begins its term with a no-op, so the kind of
-     * the latest no-op tells which release accepted a command. The commands between this entry and
-     * the next {@link #NO_OP} are applied by the rules of 0.3.0.
+     * The no-op entry that release 0.3.0 of this library wrote. Every leader starts its term with a
+     * no-op, so the kind of the latest no-op shows which release accepted a command. The commands
+     * between this entry and the next {@link #NO_OP} are applied by the rules of release 0.3.0, so
+     * that a replay gives their original outcome.
      */
     LEGACY_NO_OP(0);
 
@@ -96,7 +111,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
     }
   }
 
-  /** An entry without a stamp. */
+  /** Creates an entry without a timestamp. */
   public LogEntry(Term term, Kind kind, Bytes payload) {
     this(term, kind, payload, null);
   }
@@ -118,8 +133,8 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
   }
 
   /**
-   * An entry that makes all peers skip the command at {@code index}, which is an earlier entry of
-   * the log.
+   * Creates an entry that makes all peers skip the command at {@code index}, which is an earlier
+   * entry of the log.
    */
   public static LogEntry skip(Term term, LogIndex index) {
     return new LogEntry(
@@ -128,7 +143,10 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
         Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(index.value()).array()));
   }
 
-  /** The index of the skipped command. Only for entries of the kind {@link Kind#SKIP}. */
+  /**
+   * Returns the index of the command that this entry skips. This method is valid only for entries
+   * of kind {@link Kind#SKIP}.
+   */
   public LogIndex skipped() {
     return LogIndex.of(payload.buffer().getLong());
   }
@@ -142,12 +160,15 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable EntryTimes
         term, Kind.VERSION, Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(version).array()));
   }
 
-  /** The version of the state machine. Only for entries of the kind {@link Kind#VERSION}. */
+  /**
+   * Returns the state machine version that this entry puts into effect. This method is valid only
+   * for entries of kind {@link Kind#VERSION}.
+   */
   public int version() {
     return payload.buffer().getInt();
   }
 
-  /** The size of this entry in a batch, in bytes. */
+  /** Returns the serialized size of this entry in an {@link EntryBatch}, in bytes. */
   public int packedSize() {
     return HEADER_BYTES + (stamp == null ? 0 : EntryTimestamp.BYTES) + payload.size();
   }

@@ -7,32 +7,49 @@ import io.pekkoraft.admin.LogPosition;
 import java.util.Optional;
 
 /**
- * Chooses the term and the index at which a group begins anew: after a restore, after the recovery
- * of a lost quorum, when the placement founds it, after a plain group was deleted, and when a plain
- * group that issues fencing tokens is founded. Terms and indexes serve as fencing tokens, so both
- * must exceed all that a former group of this name has given out.
+ * Chooses the first term and log index of a group that may replace an earlier group of the same
+ * name. Applications use terms and indexes as fencing tokens, so the new group must start above
+ * every term and index that the earlier group has used. Otherwise, for example, the holder of a
+ * lock from before a restore could have a higher token than the current holder.
  *
- * <p>Adding a gap to the last known index fails in two cases. A group that was created after the
- * backup has no known index, and a second restore of one backup would repeat the tokens of the
- * first. So the number comes from the wall clock: it is the time since 2025 in units of 100 ns. No
- * group keeps up ten million entries a second, so no former group has overtaken that clock. On 1
- * January 2027, the number is 630 720 000 000 000. It fits the 53 bits of JavaScript until 2053.
+ * <p>A group starts at such a number in the following cases:
+ *
+ * <ul>
+ *   <li>The group is restored from a backup, or is recovered after it has lost its quorum.
+ *   <li>The library bootstraps the group when it places the group on the nodes of a cluster.
+ *   <li>A plain group (a group whose peers the application spawns itself) is bootstrapped, and
+ *       either an earlier group was deleted or the state machine issues fencing tokens.
+ * </ul>
+ *
+ * <p>Adding a fixed gap to the last known index would fail in two cases. A group that was created
+ * after the backup has no known index, and a second restore of the same backup would repeat the
+ * tokens of the first restore. The number is therefore derived from the wall clock: it is the time
+ * since the start of 2025, in units of 100 ns. No group sustains ten million entries per second, so
+ * the indexes of an earlier group cannot have overtaken that clock. On 1 January 2027, the number
+ * is 630 720 000 000 000. It fits into the 53 bits of a JavaScript integer until 2053.
  */
 public final class NewStart {
   private static final long EPOCH_MILLIS = 1_735_689_600_000L;
   private static final long NUMBERS_PER_MILLI = 10_000;
 
-  /** What a million entries a second use up in 115 days. */
+  /**
+   * The gap that is added to the highest known term or index if the wall clock is behind that
+   * number. A group that appends a million entries per second needs 115 days to use this many
+   * indexes.
+   */
   private static final long GAP_WITHOUT_CLOCK = 10_000_000_000_000L;
 
   private NewStart() {}
 
   /**
-   * The first index, which is also the first term, of a group that is founded or recovered.
+   * Returns the first index, which is also the first term, of a group that is being bootstrapped or
+   * recovered. The result is normally derived from the wall clock. If that number does not exceed
+   * {@code highestKnown}, the clock is considered wrong, and the result is {@code highestKnown}
+   * plus a large fixed gap.
    *
-   * @param highestKnown the highest term or index that the former group is known to have had; 0 if
-   *     nothing is known. A clock that is behind this number is wrong, and a gap takes its place
-   * @param nowMillis the wall clock, in milliseconds since 1970
+   * @param highestKnown the highest term or index that the earlier group is known to have used, or
+   *     0 if nothing is known
+   * @param nowMillis the wall-clock time, in milliseconds since 1970
    */
   public static LogIndex after(long highestKnown, long nowMillis) {
     var byClock = numberAt(nowMillis);
@@ -40,13 +57,18 @@ public final class NewStart {
   }
 
   /**
-   * The first index of a group that is restored from a backup. If the saved group was ahead of the
-   * clock, because it had begun by a fast one, it keeps that lead. A fixed gap would give two
-   * restores of that backup the same start.
+   * Returns the first index of a group that is restored from a backup. The result is derived from
+   * the wall clock.
+   *
+   * <p>The saved group may have been ahead of the clock at the time of the backup, because it was
+   * started on a node whose clock was fast. In that case, the restored group starts ahead of the
+   * clock by the same amount. Adding a fixed gap instead would give two restores of that backup the
+   * same first index.
    *
    * @param highestSaved the highest term or index in the backup
-   * @param savedMillis the time of the backup
-   * @param nowMillis the wall clock; not before {@code savedMillis}
+   * @param savedMillis the time of the backup, in milliseconds since 1970
+   * @param nowMillis the wall-clock time, in milliseconds since 1970. It must not be before {@code
+   *     savedMillis}
    */
   public static LogIndex afterBackup(long highestSaved, long savedMillis, long nowMillis) {
     var lead = Math.max(0, highestSaved + 1 - numberAt(savedMillis));
@@ -54,20 +76,27 @@ public final class NewStart {
   }
 
   /**
-   * The id for a plain group that may replace a former one. The id is also the group's first index.
+   * Returns the id for a plain group (a group whose peers the application spawns itself) that may
+   * replace an earlier group. The id is also the group's first index.
    *
-   * <p>All founders must begin at the same index, or two of them could elect a leader at term 1.
-   * That includes a founder that learns of the group much later, from any member. The id is the one
-   * value that each such message carries and each member stores. All other ids are odd.
+   * <p>All founding members must start at the same index, because two members that started with an
+   * empty log could otherwise elect a leader in term 1. This includes a founding member that learns
+   * of the group much later, from any other member. The index is encoded in the id because the id
+   * is the one value that every such message carries and every member stores. Ids from this method
+   * are even, whereas the randomly chosen ids of other plain groups are odd.
    *
-   * @param highestKnown see {@link #after}
+   * @param highestKnown the highest term or index that the earlier group is known to have used; see
+   *     {@link #after}
    */
   public static GroupId idAfter(long highestKnown, long nowMillis) {
     var start = after(highestKnown, nowMillis).value();
     return GroupId.of(start + start % 2);
   }
 
-  /** The first index of a group whose id is from {@link #idAfter}; empty for any other id. */
+  /**
+   * Returns the first index of a group whose id was created by {@link #idAfter}, which is
+   * recognized by being positive and even. Returns empty for any other id.
+   */
   public static Optional<LogIndex> of(GroupId id) {
     return id.value() > 0 && id.value() % 2 == 0
         ? Optional.of(LogIndex.of(id.value()))
@@ -78,7 +107,10 @@ public final class NewStart {
     return (millis - EPOCH_MILLIS) * NUMBERS_PER_MILLI;
   }
 
-  /** The position of the snapshot with which the new group begins. */
+  /**
+   * Returns the position of the snapshot with which the new group starts. The term of that position
+   * is equal to {@code index}.
+   */
   public static LogPosition positionAt(LogIndex index) {
     return new LogPosition(Term.of(index.value()), index);
   }

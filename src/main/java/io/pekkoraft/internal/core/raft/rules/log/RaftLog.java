@@ -8,9 +8,13 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * A peer's log in memory and its commit index. The log begins after {@link #base}: the entries
- * through the base are committed, and either included in a snapshot and discarded (§7), or
- * {@linkplain #unloadOlderHalf unloaded}.
+ * A peer's in-memory Raft log and its commit index (§5.3). This class performs no I/O. The peer
+ * stores the entries in its journal separately.
+ *
+ * <p>The entries in memory start after the position {@link #base}. All entries up to and including
+ * the base are committed. They have either been discarded because a snapshot includes them (§7), or
+ * been {@linkplain #unloadOlderHalf unloaded}, which means that they were removed from memory but
+ * remain in the journal.
  *
  * <pre>
  *              base                     committed         last
@@ -24,15 +28,18 @@ public final class RaftLog {
   private LogIndex committed;
   private LogIndex compacted;
 
-  /** What the entries between {@link #compacted} and the base took in memory. */
+  /**
+   * The heap size, in bytes, that the unloaded entries had while they were in memory. These are the
+   * entries after {@link #compacted}, up to and including the base.
+   */
   private long unloadedBytes;
 
   private CachedBatch cached = CachedBatch.NOTHING;
   private final SkipEntries skips = new SkipEntries();
 
   /**
-   * The batch that was serialized last. It is cached because the peer's store and its followers
-   * often need the same batch.
+   * The most recent result of {@link #pack}, with its arguments. It is cached because a leader
+   * often needs the same batch for its own journal and for each follower.
    */
   private record CachedBatch(LogIndex first, LogIndex last, int maxBytes, EntryBatch batch) {
     static final CachedBatch NOTHING =
@@ -44,8 +51,12 @@ public final class RaftLog {
   }
 
   /**
-   * @param base the position just before {@code recovered}; the entries through it are committed
-   * @param recovered the entries that were read from the journal; the log takes ownership of the
+   * Creates a log from the entries that the peer has read from its journal. The commit index starts
+   * at {@code base}.
+   *
+   * @param base the position just before the first entry of {@code recovered}. All entries up to
+   *     and including this position are committed
+   * @param recovered the entries that were read from the journal. The log takes ownership of the
    *     list
    */
   public RaftLog(LogPosition base, EntryList recovered) {
@@ -61,7 +72,11 @@ public final class RaftLog {
     return base;
   }
 
-  /** The last index that a snapshot includes; at most that of the base. */
+  /**
+   * Returns the index through which the log has been compacted, that is, replaced by a snapshot. It
+   * is lower than the index of {@link #base} if entries have been unloaded, and otherwise equal to
+   * that index.
+   */
   public LogIndex compacted() {
     return compacted;
   }
@@ -74,12 +89,18 @@ public final class RaftLog {
     return base.index().plus(entries.size());
   }
 
-  /** The serialized size of the entries in bytes. Unloaded ones count with their heap size. */
+  /**
+   * Returns the serialized size of the entries, in bytes. Entries that were unloaded from memory
+   * are included with their former heap size.
+   */
   public long bytes() {
     return entries.bytes() + unloadedBytes;
   }
 
-  /** The approximate heap size in bytes, with the unloaded entries, which a restart loads again. */
+  /**
+   * Returns the approximate heap size of the entries, in bytes. Entries that were unloaded from
+   * memory are included, because a restart loads them again.
+   */
   public long heapBytes() {
     return entries.heapBytes() + unloadedBytes;
   }
@@ -99,7 +120,10 @@ public final class RaftLog {
     return entries.get(slot(index));
   }
 
-  /** The stamp of the last entry in memory that has one. */
+  /**
+   * Returns the last entry timestamp among the entries in memory, or empty if none of these entries
+   * has a timestamp.
+   */
   public Optional<EntryTimestamp> lastStamp() {
     for (var slot = entries.size() - 1; slot >= 0; slot--) {
       var stamp = entries.get(slot).stamp();
@@ -110,28 +134,29 @@ public final class RaftLog {
     return Optional.empty();
   }
 
-  /** The number of entries in memory before {@code index}. */
+  /** Converts a log index to a zero-based position in {@link #entries}. */
   private int slot(LogIndex index) {
     return Math.toIntExact(index.value() - base.index().value() - 1);
   }
 
-  /** Passes each entry of {@code kind} in memory to {@code action}, in the order of the log. */
+  /** Calls {@code action} for each in-memory entry of the given kind, in log order. */
   public void forEach(LogEntry.Kind kind, BiConsumer<LogIndex, LogEntry> action) {
     entries.forEach(kind, (entry, slot) -> action.accept(firstIndex().plus(slot), entry));
   }
 
   /**
-   * The position at {@code index}, which must be between the index of {@link #base} and {@link
-   * #lastIndex}.
+   * Returns the position (term and index) of the entry at {@code index}, which must be between the
+   * index of {@link #base} and {@link #lastIndex}, inclusive.
    */
   public LogPosition at(LogIndex index) {
     return index.equals(base.index()) ? base : new LogPosition(entries.term(slot(index)), index);
   }
 
   /**
-   * Whether this log contains {@code position}. If so, this log is identical through that position
-   * to every other log that contains the position (Log Matching, §5.3). Positions before the base
-   * always count as contained, because these entries are committed.
+   * Returns true if this log has an entry with the term and index of {@code position}. In that
+   * case, this log is identical up to that position to every other log that contains the position
+   * (Log Matching, §5.3). Positions before the base always count as contained, because the entries
+   * there are committed.
    */
   public boolean contains(LogPosition position) {
     return base.index().isAfter(position.index())
@@ -159,14 +184,15 @@ public final class RaftLog {
   }
 
   /**
-   * Appends a leader's entries to a follower's log. Entries that the log already contains stay: the
-   * message may be late, and the log may have grown since it was sent. If an existing entry
-   * conflicts with a new one (same index, different term), the existing entry and all that follow
-   * it are removed (§5.3).
+   * Appends a leader's entries to a follower's log. Entries that the log already contains are kept,
+   * because the message may have been delayed and the log may have grown since it was sent. If an
+   * existing entry conflicts with a new entry (same index, different term), the existing entry and
+   * all entries after it are removed (§5.3).
    *
-   * @param previous the position before {@code batch}, which this log {@link #contains}
-   * @throws SafetyViolation when an entry at or below the commit index conflicts. Raft rules this
-   *     out, so the peer must stop
+   * @param previous the position just before {@code batch}. The caller must have checked that this
+   *     log {@link #contains} the position
+   * @throws SafetyViolation if an entry at or below the commit index conflicts. Raft guarantees
+   *     that this cannot happen, so the peer must stop
    */
   public Appended append(LogPosition previous, EntryBatch batch) {
     var alreadyInLog = 0;
@@ -194,8 +220,10 @@ public final class RaftLog {
   /**
    * Describes how {@link #append(LogPosition, EntryBatch)} has changed the log.
    *
-   * @param truncated whether conflicting entries from {@code first} on were removed
+   * @param truncated true if a conflict caused the existing entries at and after {@code first} to
+   *     be removed
    * @param first the index of the first entry of {@code added}
+   * @param added the entries that were not already in the log
    */
   public record Appended(boolean truncated, LogIndex first, EntryBatch added) {}
 
@@ -222,8 +250,8 @@ public final class RaftLog {
   }
 
   /**
-   * Discards the entries through {@code index}, which a snapshot includes (§7). Does nothing if
-   * they are already discarded.
+   * Discards the entries up to and including {@code index}, because a snapshot includes them (§7).
+   * Does nothing if {@code index} is before the base.
    *
    * @throws IllegalStateException if {@code index} is after the commit index
    */
@@ -240,10 +268,12 @@ public final class RaftLog {
   }
 
   /**
-   * Leaves the older half of the entries to the journal, if more than {@code maxBytes} are in
-   * memory. The next snapshot must include them.
+   * Removes the older half of the entries from memory if the entries in memory use more than {@code
+   * maxBytes} of heap. This frees memory without taking a snapshot. The unloaded entries remain in
+   * the journal, and the next snapshot must include them.
    *
-   * @param unneeded the last entry that is applied and durable; later ones stay
+   * @param unneeded the index of the last entry that is both applied and durable. If the older half
+   *     extends beyond this index, nothing is unloaded
    */
   public void unloadOlderHalf(long maxBytes, LogIndex unneeded) {
     var before = entries.heapBytes();
@@ -268,12 +298,12 @@ public final class RaftLog {
   }
 
   /**
-   * Discards the entries that a leader's snapshot includes, and moves the base and the commit index
-   * to the snapshot's position (Figure 13). Later entries stay only if the log contains that
-   * position.
+   * Discards the entries that a snapshot from the leader includes, and moves the base and the
+   * commit index to the snapshot's position (Figure 13). Entries after that position are kept only
+   * if the log contains the position.
    *
-   * @param snapshot the last position that the snapshot includes, which is not before the commit
-   *     index
+   * @param snapshot the position of the last entry that the snapshot includes. It must not be
+   *     before the commit index
    */
   public void installSnapshot(LogPosition snapshot) {
     Invariant.check(
@@ -296,10 +326,11 @@ public final class RaftLog {
   }
 
   /**
-   * Returns the last position of this log, at or before {@code position}, at which it could match
-   * another log that contains {@code position}. Entries with a newer term than {@code position}
-   * cannot match. Passing over all of them at once saves round trips (end of §5.3). The terms
-   * before the base are not known, so every position there could match.
+   * Returns the last position of this log, at or before {@code position}, at which this log could
+   * match another log that contains {@code position}. Entries with a newer term than {@code
+   * position} cannot match, and skipping all of them at once saves round trips when a leader
+   * searches for the point at which a follower's log diverges (end of §5.3). The terms of the
+   * entries before the base are unknown, so every position there is treated as a possible match.
    */
   public LogPosition lastThatCouldMatch(LogPosition position) {
     var index = position.index().min(lastIndex());
@@ -310,8 +341,9 @@ public final class RaftLog {
   }
 
   /**
-   * Serializes the entries from {@code first} through {@code last}. If they exceed {@code
-   * maxBytes}, the batch has as many entries as fit, but at least one. The last result is cached.
+   * Serializes the entries from {@code first} through {@code last} into a batch. If these entries
+   * exceed {@code maxBytes}, the batch contains as many entries as fit, but at least one entry. The
+   * most recent result is cached.
    */
   public EntryBatch pack(LogIndex first, LogIndex last, int maxBytes) {
     if (!cached.matches(first, last, maxBytes)) {
@@ -323,9 +355,10 @@ public final class RaftLog {
   }
 
   /**
-   * Sets the commit index to {@code index}; a lower index changes nothing.
+   * Advances the commit index to {@code index}. Does nothing if the commit index is already at or
+   * after {@code index}.
    *
-   * @return whether the commit index has changed
+   * @return true if the commit index has changed
    * @throws IllegalStateException if {@code index} is after the end of the log
    */
   public boolean commitThrough(LogIndex index) {
@@ -343,8 +376,9 @@ public final class RaftLog {
   // Skipped commands: a SKIP entry makes all peers skip an earlier command instead of applying it.
 
   /**
-   * The index of the entry that skips the command at {@code index}, if there is one. While that
-   * {@code SKIP} entry is not committed, it is undecided whether peers apply the command.
+   * Returns the index of the {@code SKIP} entry that skips the command at {@code index}, or empty
+   * if there is no such entry. Until that {@code SKIP} entry is committed, it is not decided
+   * whether the peers will apply the command.
    */
   public Optional<LogIndex> skippedBy(LogIndex index) {
     return skips.skippedBy(index);
@@ -359,8 +393,9 @@ public final class RaftLog {
   }
 
   /**
-   * Whether {@code index} lies between a skipped command and the entry that skips it. It would not
-   * be clear whether a snapshot at such an index includes the command.
+   * Returns true if {@code index} is at or after a skipped command, but before the {@code SKIP}
+   * entry that skips the command. A peer does not take a snapshot at such an index, because it
+   * would be unclear whether the snapshot includes the command's effect.
    */
   public boolean isWithinSkip(LogIndex index) {
     return skips.spans(index);

@@ -7,8 +7,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Most
- * logs have no such entries.
+ * Tracks the {@code SKIP} entries of a {@link RaftLog}, so that they can be found without scanning
+ * the log. A {@code SKIP} entry makes all peers skip an earlier command. The leader appends it at
+ * an operator's request when a command cannot be applied, so most logs have no such entries.
  */
 final class SkipEntries {
   /** Maps the index of each {@code SKIP} entry to the index of the command that it skips. */
@@ -32,7 +33,10 @@ final class SkipEntries {
     targets.clear();
   }
 
-  /** The index of the first {@code SKIP} entry that skips the command at {@code target}. */
+  /**
+   * Returns the index of the first {@code SKIP} entry that skips the command at {@code target}, or
+   * empty if there is no such entry.
+   */
   Optional<LogIndex> skippedBy(LogIndex target) {
     if (targets.isEmpty()) {
       return Optional.empty();

@@ -1,5 +1,5 @@
 /**
- * The Raft log in memory: appending entries, matching them against those of the leader, and finding
- * the first conflict (§5.3).
+ * The in-memory Raft log and its entries. {@code RaftLog} appends entries, matches them against the
+ * leader's entries, and finds the first conflict (§5.3).
  */
 package io.pekkoraft.internal.core.raft.rules.log;

@@ -3,11 +3,14 @@ package io.pekkoraft.internal.core.raft.rules.membership;
 import io.pekkoraft.LogIndex;
 
 /**
- * Decides whether a new voter has caught up with the log. A peer must catch up before it becomes a
- * voter, because a voter that lags behind could delay commits (thesis §4.2.1). The leader
- * replicates the log to the new voter in rounds. Each round ends at the index at which the log
- * ended when the round began. The peer has caught up once a round takes no longer than an election
- * timeout, provided that the following round has not exceeded that time yet.
+ * Decides whether a peer that is about to become a voter (the <em>new voter</em>) has caught up
+ * with the leader's log. The leader waits for this before it changes the configuration, because a
+ * voter that lags behind could delay commits (thesis §4.2.1).
+ *
+ * <p>Progress is measured in rounds. A round is complete when the new voter has all entries that
+ * were in the leader's log at the start of the round. The new voter has caught up when a round has
+ * taken no longer than an election timeout, provided that the following round has not yet exceeded
+ * that time.
  */
 public final class CatchUpMonitor {
   private final Limits limits;
@@ -20,12 +23,12 @@ public final class CatchUpMonitor {
   private boolean wasLastRoundFast;
 
   /**
-   * The limits within which a new voter has to catch up.
+   * The limits within which a new voter must catch up.
    *
-   * @param maxRounds the number of slow rounds at which the verdict is {@link Verdict#TOO_SLOW}; a
-   *     restarted snapshot transfer counts as a slow round
-   * @param roundNanos the duration above which a round is slow, in nanoseconds
-   * @param timeoutNanos the time without progress after which the verdict is {@link
+   * @param maxRounds the number of slow rounds after which the verdict is {@link Verdict#TOO_SLOW}.
+   *     A restart of the snapshot transfer counts as a slow round
+   * @param roundNanos the duration above which a round counts as slow, in nanoseconds
+   * @param timeoutNanos the time without any progress after which the verdict is {@link
    *     Verdict#TOO_SLOW}, in nanoseconds
    */
   public record Limits(int maxRounds, long roundNanos, long timeoutNanos) {}
@@ -37,8 +40,11 @@ public final class CatchUpMonitor {
   }
 
   /**
+   * Creates a monitor and starts the first round.
+   *
    * @param last the last index of the leader's log
-   * @param now the current time; all times in this class are nanoseconds of a monotonic clock
+   * @param now the current time. All times in this class are readings of a monotonic clock, in
+   *     nanoseconds
    */
   public CatchUpMonitor(LogIndex last, long now, Limits limits) {
     this.limits = limits;
@@ -60,7 +66,8 @@ public final class CatchUpMonitor {
       lastProgressNanos = now;
     }
     if (snapshotFraction < lastSnapshotFraction && !matched.isAfter(lastMatched)) {
-      // The snapshot transfer has restarted. Counting a slow round limits the number of restarts.
+      // The snapshot transfer has restarted. Count this as a slow round, so that the number of
+      // restarts is limited.
       slowRounds++;
     }
     lastSnapshotFraction = snapshotFraction;
@@ -81,7 +88,10 @@ public final class CatchUpMonitor {
         : Verdict.NOT_YET;
   }
 
-  /** Records progress that neither the log nor the received part of a snapshot shows. */
+  /**
+   * Restarts the timeout for progress. The leader calls this method while the new voter is waiting
+   * for work whose progress is not visible to {@link #check}, such as loading a large snapshot.
+   */
   public void keepWaiting(long now) {
     lastProgressNanos = now;
   }

@@ -16,7 +16,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The format of a configuration in log entries and snapshots, on disk and on the wire. */
+/**
+ * Encodes and decodes a group's {@link Configuration} (its voters and learners) for log entries and
+ * snapshots. The same CBOR format is used on disk and between nodes.
+ */
 public final class ConfigurationFormat {
   private static final CborFormat<Members> ENTRY =
       new CborFormat<>("configuration", 2, Members.class);
@@ -39,7 +42,7 @@ public final class ConfigurationFormat {
     return Bytes.wrap(ENTRY.encode(members(configuration)));
   }
 
-  /** Encodes the group and its configuration for a snapshot. */
+  /** Encodes a group's id and its configuration for a snapshot. */
   public static Bytes encode(GroupId group, VersionedConfiguration versioned) {
     var members = members(versioned.configuration());
     return Bytes.wrap(

@@ -13,20 +13,27 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The configurations in a peer's log. A peer uses the latest one, committed or not (§6). The
- * <em>version</em> of a configuration is the index of its log entry.
+ * Tracks the configurations in a peer's log, and decides which membership changes are allowed. A
+ * peer uses the latest configuration in its log, whether or not that configuration is committed
+ * (§6). Earlier configurations are kept, because the peer must fall back to them if its log is
+ * truncated.
+ *
+ * <p>The <em>version</em> of a configuration is the index of its log entry.
  */
 public final class Membership {
   private final TreeMap<LogIndex, Configuration> byVersion = new TreeMap<>();
 
   /**
-   * @param start the configuration of the snapshot before the log, or the initial configuration
+   * Creates the membership of a peer whose log contains no configuration entries yet.
+   *
+   * @param start the configuration in the snapshot that precedes the log, or the group's initial
+   *     configuration if there is no snapshot
    */
   public Membership(VersionedConfiguration start) {
     byVersion.put(start.version(), start.configuration());
   }
 
-  // Changes of the log.
+  // Methods that keep the configurations in step with changes to the log.
 
   /** Replaces all configurations with the configuration of a snapshot. */
   public void installSnapshot(VersionedConfiguration included) {
@@ -37,7 +44,8 @@ public final class Membership {
   /**
    * Records that the log entry at {@code index} contains {@code configuration}.
    *
-   * @throws SafetyViolation when the configuration may not follow the current one
+   * @throws SafetyViolation if the configuration is not allowed to follow the current
+   *     configuration, because the group could then have two quorums that do not overlap
    */
   public void appended(LogIndex index, Configuration configuration) {
     if (!index.isAfter(version())) {
@@ -62,9 +70,10 @@ public final class Membership {
   }
 
   /**
-   * Removes the configurations at or after the index {@code first}.
+   * Removes the configurations at or after the index {@code first}, because the log has been
+   * truncated from that index.
    *
-   * @throws SafetyViolation when this would remove the oldest configuration, which is committed
+   * @throws SafetyViolation if this would remove the oldest known configuration, which is committed
    */
   public void truncatedFrom(LogIndex first) {
     if (!first.isAfter(byVersion.firstKey())) {
@@ -77,7 +86,10 @@ public final class Membership {
     byVersion.tailMap(first, true).clear();
   }
 
-  /** Discards the configurations before the one that was in use at {@code index}. */
+  /**
+   * Discards the configurations that precede the configuration in use at {@code index}, because the
+   * log has been compacted through that index.
+   */
   public void compactedThrough(LogIndex index) {
     var inUse = byVersion.floorKey(index);
     if (inUse != null) {
@@ -85,7 +97,7 @@ public final class Membership {
     }
   }
 
-  // The configuration in use.
+  // Methods that return the configuration in use.
 
   public VersionedConfiguration latest() {
     return at(version());
@@ -113,8 +125,8 @@ public final class Membership {
   }
 
   /**
-   * The peers that are in the previous configuration, but not in the current one. Empty if
-   * compaction has discarded the previous configuration.
+   * Returns the peers that are in the previous configuration but not in the current configuration.
+   * The set is empty if log compaction has discarded the previous configuration.
    */
   public SortedSet<PeerId> removedPeers() {
     var before = byVersion.lowerEntry(version());
@@ -126,16 +138,17 @@ public final class Membership {
     return removed;
   }
 
-  // The next configuration.
+  // Rules for moving to the next configuration.
 
   /**
-   * Returns the configuration that a leader appends to begin {@code change}. Only one change may be
-   * in progress, and the leader must first have committed an entry of its own term. Until then, an
-   * earlier leader's configuration that is missing from this leader's log could still be committed
-   * (thesis §4.1 and its correction of 2015).
+   * Returns the configuration that a leader appends to start {@code change}. Only one change may be
+   * in progress at a time, and the leader must first have committed an entry of its own term. Until
+   * then, a configuration that an earlier leader appended, and that is missing from this leader's
+   * log, could still become committed (thesis §4.1 and its correction of 2015).
    *
    * @param firstOwnIndex the index of the first entry of the leader's own term
-   * @throws ChangeRefused when the change is not possible now
+   * @throws ChangeRefused if the change is not possible now, or is based on an outdated version of
+   *     the configuration
    */
   public Configuration next(MembershipChange change, LogIndex committed, LogIndex firstOwnIndex) {
     if (!committed.isAtLeast(firstOwnIndex)) {
@@ -163,8 +176,9 @@ public final class Membership {
   }
 
   /**
-   * Returns the configuration that completes a change (§6). Empty unless the current configuration
-   * is joint, and both its entry and an entry of the leader's own term are committed.
+   * Returns the final configuration that a leader appends to complete a membership change (§6).
+   * Returns empty unless the current configuration is a joint configuration, and both its entry and
+   * an entry of the leader's own term are committed.
    *
    * @param firstOwnIndex the index of the first entry of the leader's own term
    */
@@ -188,9 +202,10 @@ public final class Membership {
   }
 
   /**
-   * Whether {@code peer} may become a candidate. Every voter may. A voter that the current
-   * configuration removes may, too, until it knows that this configuration is committed, because it
-   * may be the only peer that has the configuration's entry (thesis §4.2.2, figure 4.6).
+   * Returns true if {@code peer} may become a candidate. Every voter of the current configuration
+   * may become a candidate. A voter that the current configuration removes may also do so until it
+   * learns that this configuration is committed, because it may be the only peer that has the
+   * configuration's entry (thesis §4.2.2, figure 4.6).
    */
   public boolean mayCampaign(PeerId peer, LogIndex committed) {
     if (current().isVoter(peer)) {

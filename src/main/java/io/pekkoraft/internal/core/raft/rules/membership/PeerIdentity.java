@@ -9,16 +9,18 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The identity of a peer, as recorded in its journal. It does not change when the peer is restarted
- * with other settings.
+ * The identity of a peer (one member of a Raft group), as recorded in its journal. The identity
+ * does not change when the peer is restarted with different settings.
  *
- * @param group the group that the peer belongs to; {@link GroupId#NONE} until it has founded or
- *     joined one
- * @param initialConfiguration the first configuration of the group, if this peer is a founder;
- *     {@link Configuration#NONE} for a peer that a leader added later
+ * @param incarnation identifies the life of this peer on its current disk. A peer that loses its
+ *     disk gets a new incarnation, which lets the group detect the loss
+ * @param group the group that the peer belongs to, or {@link GroupId#NONE} until the peer has
+ *     bootstrapped or joined a group
+ * @param initialConfiguration the first configuration of the group if this peer is a founding
+ *     member, or {@link Configuration#NONE} if a leader added the peer later
  * @param formerGroup usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced
  *     a new group}, it is the peer's previous group. For a peer without a group, it is the group
- *     that has {@linkplain #mismatchReportedBy reported an incarnation mismatch}
+ *     that has {@linkplain #mismatchReportedBy reported an incarnation mismatch}, if any
  */
 public record PeerIdentity(
     Incarnation incarnation,
@@ -39,8 +41,9 @@ public record PeerIdentity(
   }
 
   /**
-   * Returns the identity of a peer after an operator has made it the only peer of the new group
-   * {@code group}. The peer keeps its incarnation and its data.
+   * Returns the identity of a peer after an operator has forced it to become the only member of the
+   * new group {@code group}, for example because the previous group has lost its quorum. The peer
+   * keeps its incarnation and its data.
    */
   public static PeerIdentity forced(PeerId self, PeerIdentity before, GroupId group) {
     var alone =
@@ -48,12 +51,16 @@ public record PeerIdentity(
     return new PeerIdentity(before.incarnation(), group, alone, before.group());
   }
 
-  /** Returns the identity of a peer that {@code group} knows under another incarnation. */
+  /**
+   * Returns the identity of this peer after {@code group} has reported that it has recorded a
+   * different incarnation for the peer. This happens if the peer has lost its disk or was started
+   * with another data directory. The returned identity belongs to no group.
+   */
   public PeerIdentity mismatchReportedBy(GroupId group) {
     return new PeerIdentity(incarnation, GroupId.NONE, Configuration.NONE, group);
   }
 
-  /** Returns the identity of a peer without a group. */
+  /** Returns the identity of a peer that has not bootstrapped or joined a group yet. */
   public static PeerIdentity of(Incarnation incarnation) {
     return new PeerIdentity(incarnation, GroupId.NONE, Configuration.NONE);
   }

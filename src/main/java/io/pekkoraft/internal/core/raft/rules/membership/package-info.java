@@ -1,5 +1,6 @@
 /**
- * The configurations in a peer's log, and the joint consensus by which a group changes from one to
- * the next (§6; learners: thesis §4.2).
+ * The rules for group membership: the configurations in a peer's log, and the joint consensus by
+ * which a group moves from one configuration to the next (§6; for learners, see thesis §4.2). This
+ * package also defines a peer's stored identity and the serialized format of a configuration.
  */
 package io.pekkoraft.internal.core.raft.rules.membership;

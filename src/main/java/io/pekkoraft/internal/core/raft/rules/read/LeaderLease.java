@@ -3,21 +3,27 @@ package io.pekkoraft.internal.core.raft.rules.read;
 import java.time.Duration;
 
 /**
- * The time for which a leader may assume that no other peer leads (thesis §6.4.1). The leader holds
- * the lease once a quorum has answered a heartbeat round. The lease is measured from the time at
- * which the leader sent that round.
+ * Computes for how long a leader may assume that no other peer has become leader (thesis §6.4.1).
+ * During this lease, the leader can answer reads without contacting its followers.
+ *
+ * <p>The leader acquires the lease when a quorum has responded to a heartbeat round. The lease is
+ * measured from the time at which the leader sent that round, and is shortened to allow for clock
+ * drift.
  */
 public final class LeaderLease {
   private final long durationNanos;
 
   /**
-   * @param promised the time for which a follower neither votes for another peer nor becomes a
-   *     candidate after a message from its leader, measured by the follower's clock
-   * @param maxDrift the maximum clock drift: how much faster or slower than real time a clock may
-   *     run, as a fraction; 0.1 is 10 %
+   * Derives the duration of the lease from the promise that followers make to their leader.
+   *
+   * @param promised the time after a message from the leader during which a follower neither votes
+   *     for another peer nor becomes a candidate, measured by the follower's clock
+   * @param maxDrift the maximum clock drift, which is the fraction by which a clock may run faster
+   *     or slower than real time. For example, 0.1 means 10 %
    */
   public LeaderLease(Duration promised, double maxDrift) {
-    // In the worst case, the follower's clock runs fast and the leader's clock runs slow.
+    // Assume the worst case, in which the follower's clock runs fast and the leader's clock runs
+    // slow.
     this.durationNanos = (long) (promised.toNanos() * (1 - maxDrift) / (1 + maxDrift));
   }
 

@@ -6,27 +6,37 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a peer's state is recent enough for a read that may miss writes. The decision
- * needs no leader, so it holds in every role and term.
+ * Decides whether a peer's local state is recent enough for a read that tolerates stale data. Such
+ * a read specifies either a maximum staleness or a minimum log index. The decision does not involve
+ * the leader, so it is valid in every role and term.
  *
- * <p>A heartbeat says nothing about the age of a state, because it may be late or come from a
- * deposed leader. A read index does (thesis §6.4). If a peer asks for one at 10:00, gets 7, and
- * applies entry 7, its state has all writes that were acknowledged before 10:00. At 10:20, it can
- * still answer a read that may be 20 minutes stale.
+ * <p>A heartbeat proves nothing about the age of the local state, because the heartbeat may have
+ * been delayed or may come from a deposed leader. A read index does provide such a proof (thesis
+ * §6.4). For example, a peer requests a read index at 10:00, receives index 7, and applies entry 7.
+ * Its state then includes all writes that were acknowledged before 10:00. At 10:20, the peer can
+ * still answer a read that tolerates 20 minutes of staleness.
  *
- * <p>Times are nanoseconds of a monotonic clock. They mean nothing after a restart.
+ * <p>All times are readings of a monotonic clock, in nanoseconds, and are meaningless after a
+ * restart.
  */
 public final class ReadFreshness {
-  /** The newest proof whose index is applied. */
+  /**
+   * The newest confirmed read index that the peer has applied, with the time for which it was
+   * confirmed. Null if the peer has not applied such an index yet.
+   */
   private @Nullable Proof reached;
 
-  /** A newer proof, whose index was not applied yet. */
+  /**
+   * A confirmed read index that is newer than {@link #reached} and is not yet known to be applied,
+   * or null if there is no such index.
+   */
   private @Nullable Proof ahead;
 
   private record Proof(long time, LogIndex index) {}
 
   /**
-   * Records that no write that was acknowledged before {@code time} lies beyond {@code index}.
+   * Records a confirmed read index: every write that was acknowledged before {@code time} has an
+   * index of at most {@code index}.
    *
    * @param applied the last index that the peer has applied
    */
@@ -35,7 +45,10 @@ public final class ReadFreshness {
     ahead = new Proof(time, index);
   }
 
-  /** Whether the state at {@code applied} satisfies {@code consistency} without a leader. */
+  /**
+   * Returns true if a peer that has applied the log through {@code applied} can answer a read with
+   * the given consistency from its local state, without contacting the leader.
+   */
   public boolean allows(ReadConsistency consistency, LogIndex applied, long now) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return applied.isAtLeast(atLeast.index());
@@ -45,7 +58,10 @@ public final class ReadFreshness {
         && isWithin(reached, stale.maxStaleness(), now);
   }
 
-  /** Whether a read index was confirmed for a time at most {@code age} ago. */
+  /**
+   * Returns true if a read index has been confirmed for a time that is at most {@code age} before
+   * {@code now}, whether or not the peer has applied that index.
+   */
   public boolean wasConfirmedWithin(Duration age, long now) {
     return isWithin(ahead, age, now) || isWithin(reached, age, now);
   }

@@ -9,21 +9,25 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The pending reads of the ReadIndex protocol, which wait for proof that the leader still leads
- * (thesis §6.4). Each read waits for a round that begins after the read has arrived. On a leader,
- * this is a heartbeat round: the replies of a quorum prove that no newer leader had been elected
- * when the read arrived. On a follower, a round is a request to its leader for the read index. The
- * read then waits until the entries that were committed when the round began are applied.
+ * Tracks the pending reads of the ReadIndex protocol, which provides linearizable reads without
+ * appending to the log (thesis §6.4). A read cannot simply be answered from the local state,
+ * because a newer leader may have committed writes that this peer has not seen.
  *
- * <p>Reads that arrive during a round share the next one.
+ * <p>Each read first waits for a <em>round</em> that starts after the read has arrived. On a
+ * leader, this is a heartbeat round, in which the replies of a quorum prove that no newer leader
+ * had been elected when the read arrived. On a follower, a round is a request to the leader for the
+ * read index. The read then waits until the peer has applied the entries that were committed when
+ * the round started.
+ *
+ * <p>All reads that arrive while a round is in progress share the next round.
  *
  * @param <T> the type of a read
  */
 public final class ReadIndex<T> {
   /**
-   * The number of waiting reads at which another round begins while an earlier one is still in
-   * progress. The value is a break-even point: if the peers run in separate processes, one round
-   * costs about as much CPU time as this many reads.
+   * The number of waiting reads at which an additional round is started while an earlier round is
+   * still in progress. The value is a break-even point: if the peers run in separate processes, one
+   * round costs about as much CPU time as this many reads.
    */
   static final int READS_PER_EXTRA_ROUND = 64;
 
@@ -39,7 +43,9 @@ public final class ReadIndex<T> {
   private record Confirmed<T>(LogIndex index, List<T> reads) {}
 
   /**
-   * @param maxRounds the maximum number of rounds in progress at the same time
+   * Creates an instance without pending reads.
+   *
+   * @param maxRounds the maximum number of rounds that may be in progress at the same time
    */
   public ReadIndex(int maxRounds) {
     this.maxRounds = maxRounds;
@@ -60,7 +66,11 @@ public final class ReadIndex<T> {
     size++;
   }
 
-  /** Whether a round should begin now for the reads that wait for one. */
+  /**
+   * Returns true if the caller should start a round now. This is the case if reads are waiting and
+   * no round is in progress, or if enough reads are waiting to justify an additional round and the
+   * limit on rounds allows it.
+   */
   public boolean needsRound() {
     return rounds.isEmpty()
         ? !waiting.isEmpty()
@@ -71,15 +81,16 @@ public final class ReadIndex<T> {
     return !rounds.isEmpty();
   }
 
-  /** The number of the round that began last. */
+  /** Returns the number of the most recently started round. */
   public long lastRound() {
     return lastRound;
   }
 
   /**
-   * Begins a round for all waiting reads.
+   * Starts a round for all waiting reads.
    *
-   * @param number the leader's heartbeat round, or the number of a follower's request to its leader
+   * @param number the number of the leader's heartbeat round, or of the follower's request to its
+   *     leader
    */
   public void begin(long number) {
     Invariant.check(
@@ -105,8 +116,8 @@ public final class ReadIndex<T> {
   }
 
   /**
-   * Records that all entries through {@code index} are applied, and passes the reads that waited
-   * for them to {@code answer}.
+   * Records that all entries through {@code index} have been applied. Removes the confirmed reads
+   * whose read index has now been reached, and passes each of them to {@code answer}.
    */
   public void applied(LogIndex index, Consumer<T> answer) {
     while (!confirmed.isEmpty() && index.isAtLeast(confirmed.peekFirst().index())) {
@@ -116,7 +127,10 @@ public final class ReadIndex<T> {
     }
   }
 
-  /** Removes all pending reads and passes them to {@code refuse}. */
+  /**
+   * Removes all pending reads and passes each of them to {@code refuse}, so that the caller can
+   * reject it.
+   */
   public void abandon(Consumer<T> refuse) {
     confirmed.forEach(batch -> batch.reads().forEach(refuse));
     rounds.forEach(round -> round.reads().forEach(refuse));

@@ -3,9 +3,12 @@ package io.pekkoraft.internal.core.raft.rules.replication;
 import io.pekkoraft.LogIndex;
 
 /**
- * The index that a peer has to apply before it counts as caught up. The target is the first commit
- * index that a leader announces after the peer has started. While the peer is far behind, the
- * target moves to each newly announced commit index.
+ * Tracks the log index that a peer must apply before its status reports it as caught up. Comparing
+ * with the latest commit index would not work, because in a busy group even a healthy follower is
+ * usually a few entries behind.
+ *
+ * <p>The target is the first commit index that a leader announces after the peer has started.
+ * Whenever the peer is far behind, the target moves to the newly announced commit index.
  */
 public final class CatchUpTarget {
   private final long lagThreshold;
@@ -13,8 +16,10 @@ public final class CatchUpTarget {
   private boolean hasTarget;
 
   /**
-   * @param lagThreshold the number of committed but unapplied entries above which the peer is far
-   *     behind
+   * Creates an instance that has no target until a leader announces a commit index.
+   *
+   * @param lagThreshold the number of committed but unapplied entries above which the peer counts
+   *     as far behind
    */
   public CatchUpTarget(long lagThreshold) {
     this.lagThreshold = lagThreshold;
@@ -33,7 +38,10 @@ public final class CatchUpTarget {
     }
   }
 
-  /** The index to apply; {@link LogIndex#ZERO} until a leader has announced a commit index. */
+  /**
+   * Returns the index that the peer must apply to count as caught up, or {@link LogIndex#ZERO}
+   * until a leader has announced a commit index.
+   */
   public LogIndex index() {
     return target;
   }

@@ -7,17 +7,21 @@ import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import java.util.function.Function;
 
-/** Decides when an entry is committed (§5.3, §5.4.2). */
+/**
+ * The rule by which a leader advances its commit index: an entry of the leader's current term is
+ * committed once a quorum has stored it (§5.3, §5.4.2).
+ */
 public final class CommitRule {
   private CommitRule() {}
 
   /**
-   * Returns the index through which a leader may commit its log. Only an entry of the leader's own
-   * term is committed by counting replicas; committing it also commits all earlier entries (Figure
-   * 8).
+   * Returns the index through which a leader may commit its log, which is the current commit index
+   * if no further entry can be committed. Only an entry of the leader's own term is committed by
+   * counting replicas. Committing that entry also commits all earlier entries (Figure 8 of the Raft
+   * paper).
    *
    * @param term the leader's current term
-   * @param matched returns the index through which a peer has stored the leader's log
+   * @param matched returns the index through which a given peer has stored the leader's log
    */
   public static LogIndex committable(
       RaftLog log, Configuration configuration, Term term, Function<PeerId, LogIndex> matched) {

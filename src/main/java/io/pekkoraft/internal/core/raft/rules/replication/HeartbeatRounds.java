@@ -11,10 +11,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tracks a leader's heartbeat rounds. The leader puts an increasing round number into its messages,
- * and each reply repeats the number. A reply to a round proves that the follower had not seen a
- * newer term when the round began. Replies of a quorum prove that this leader still led at that
- * time (thesis §6.2, §6.4).
+ * Tracks a leader's heartbeat rounds, which let the leader prove that it was still the leader at a
+ * given time. Linearizable reads and the leader lease rely on this proof (thesis §6.2, §6.4).
+ *
+ * <p>The leader includes an increasing round number in its messages, and each reply repeats that
+ * number. A reply to a round proves that the follower had not seen a newer term when the round
+ * started. A round is <em>confirmed</em> when a quorum has replied to it, which proves that no
+ * newer leader had been elected at the start of the round.
  */
 public final class HeartbeatRounds {
   /** The maximum number of rounds whose start times are kept. */
@@ -25,8 +28,8 @@ public final class HeartbeatRounds {
   private final Map<PeerId, Long> answered = new TreeMap<>();
 
   /**
-   * The followers that have answered the round {@code lastToAll} or a later one, in the order of
-   * their replies. {@code lastToAll} is the last round that was sent to all followers.
+   * The followers that have replied to the round {@code lastToAll} or a later round, in the order
+   * of their replies. {@code lastToAll} is the last round that was sent to all followers.
    */
   private final Set<PeerId> fastestFirst = new LinkedHashSet<>();
 
@@ -36,41 +39,47 @@ public final class HeartbeatRounds {
   private long confirmedRoundStart;
 
   /**
-   * @param now the time at which this peer won the election; all times in this class are
-   *     nanoseconds of a monotonic clock
+   * Creates the round tracker of a newly elected leader.
+   *
+   * @param now the time at which this peer won the election. All times in this class are readings
+   *     of a monotonic clock, in nanoseconds
    */
   public HeartbeatRounds(PeerId self, long now) {
     this.self = self;
     this.confirmedRoundStart = now;
   }
 
-  /** The number of the round that began last. */
+  /** Returns the number of the most recently started round. */
   public long last() {
     return last;
   }
 
-  /** Begins a round, and returns its number. */
+  /** Starts a new round and returns its number. */
   public long begin(long now) {
     last++;
     startTimes.put(last, now);
     if (startTimes.size() > MAX_ROUNDS) {
-      // Drops the start time of the second-oldest round. That round then counts as having begun
-      // with the oldest round, which can only shorten the lease.
+      // Drop the start time of the second-oldest round to limit the size of the map. That round
+      // then counts as having started with the oldest round. This is safe, because an earlier start
+      // time can only shorten the leader's lease.
       startTimes.remove(startTimes.higherKey(startTimes.firstKey()));
     }
     return last;
   }
 
-  /** Records that the last round is sent to all followers. */
+  /**
+   * Records that the most recently started round is being sent to all followers, so that the order
+   * of the replies determines {@link #fastestQuorum}.
+   */
   public void sentToAll() {
     lastToAll = last;
     fastestFirst.clear();
   }
 
   /**
-   * Returns a quorum that consists of the leader and its fastest followers: those that were the
-   * first to answer the last round that was sent to all. Empty while too few followers have
-   * answered.
+   * Returns a quorum that consists of the leader and its fastest followers. These are the voters
+   * that replied first to the last round that was sent to all followers. Returns an empty set if
+   * too few followers have replied so far.
    */
   public Set<PeerId> fastestQuorum(Configuration configuration) {
     var quorum = new TreeSet<>(Set.of(self));
@@ -107,7 +116,8 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Discards the replies of a peer that is no longer a follower. Another peer may later use its id.
+   * Discards the recorded replies of a peer that is no longer a follower, because another peer may
+   * later use the same id.
    */
   public void forget(PeerId follower) {
     answered.remove(follower);
@@ -119,7 +129,8 @@ public final class HeartbeatRounds {
    * answered. The leader counts as having answered every round.
    */
   public void updateConfirmed(Configuration configuration) {
-    // Rounds are counted like log indexes: the result is the highest that a quorum has reached.
+    // Treat the round numbers as log indexes in order to reuse quorumMatch, which returns the
+    // highest value that a quorum has reached.
     var round =
         configuration
             .quorumMatch(peer -> LogIndex.of(peer.equals(self) ? last : answeredBy(peer)))
@@ -140,7 +151,10 @@ public final class HeartbeatRounds {
     }
   }
 
-  /** The newest round that {@code follower} has answered; 0 if there is none. */
+  /**
+   * Returns the newest round to which {@code follower} has replied, or 0 if the follower has not
+   * replied yet.
+   */
   public long answeredBy(PeerId follower) {
     return answered.getOrDefault(follower, 0L);
   }
@@ -150,7 +164,10 @@ public final class HeartbeatRounds {
     return confirmed;
   }
 
-  /** When the confirmed round began, in nanoseconds. */
+  /**
+   * Returns the start time of the newest confirmed round, in nanoseconds. Until a round has been
+   * confirmed, returns the time at which this peer won the election.
+   */
   public long confirmedRoundStart() {
     return confirmedRoundStart;
   }

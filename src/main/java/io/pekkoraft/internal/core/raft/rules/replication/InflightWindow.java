@@ -7,7 +7,9 @@ import java.util.Deque;
 
 /**
  * Limits the number and the total size of the messages that a leader has sent to one follower and
- * that the follower has not acknowledged yet (etcd: {@code Inflights}).
+ * that the follower has not acknowledged yet. Without this limit, a leader that sends entries
+ * without waiting for replies could flood a slow follower. Each {@link Progress} has one window.
+ * The equivalent in etcd is {@code Inflights}.
  */
 final class InflightWindow {
   private final int maxMessages;
@@ -15,7 +17,12 @@ final class InflightWindow {
   private final Deque<InFlight> inFlight = new ArrayDeque<>();
   private long bytes;
 
-  /** A message: the index of its last entry, and the size of its entries in bytes. */
+  /**
+   * A message that has been sent but not acknowledged.
+   *
+   * @param last the index of the message's last entry
+   * @param bytes the total size of the message's entries, in bytes
+   */
   private record InFlight(LogIndex last, int bytes) {}
 
   InflightWindow(int maxMessages, long maxBytes) {
@@ -23,7 +30,10 @@ final class InflightWindow {
     this.maxBytes = maxBytes;
   }
 
-  /** Whether another message may be sent. That message may take the window above its byte limit. */
+  /**
+   * Returns true if another message may be sent. The size of that message is not considered, so
+   * sending it may exceed the byte limit.
+   */
   boolean hasCapacity() {
     return inFlight.size() < maxMessages && bytes < maxBytes;
   }

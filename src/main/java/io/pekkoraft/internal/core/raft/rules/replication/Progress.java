@@ -11,20 +11,32 @@ import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 
 /**
- * A leader's record of the replication to one follower ({@code nextIndex} and {@code matchIndex} of
- * Figure 2).
+ * A leader's record of the replication to one follower ({@code nextIndex} and {@code matchIndex} in
+ * Figure 2 of the Raft paper). It decides whether the leader may send entries to the follower, and
+ * from which index. Replication is in one of three states:
  *
- * <p>In the state {@code PROBE}, the leader does not know where the two logs agree, and sends one
- * message at a time. In {@code REPLICATE}, it sends further entries without waiting for a reply. In
- * {@code SNAPSHOT}, it sends a snapshot, because it no longer has the entries that the follower
- * needs.
+ * <ul>
+ *   <li>{@code PROBE}: The leader does not know up to which index the two logs agree. It sends one
+ *       message at a time, called a <em>probe</em>, to find out.
+ *   <li>{@code REPLICATE}: The leader sends further entries without waiting for a reply, as far as
+ *       the {@link InflightWindow} allows.
+ *   <li>{@code SNAPSHOT}: The leader sends a snapshot, because it no longer has the entries that
+ *       the follower needs.
+ * </ul>
  *
- * <p>Messages may be lost. Each heartbeat names the position just before {@code next}. If an
- * earlier message was lost, the follower rejects the heartbeat, and the leader starts probing for
- * the position at which their logs agree.
+ * <p>Messages may be lost. To detect a loss, each heartbeat contains the position just before
+ * {@code next}. If an earlier message was lost, the follower rejects the heartbeat, and the leader
+ * starts probing again.
+ *
+ * <p>Replies may also arrive late. Each reply repeats the round number of its request (see {@link
+ * HeartbeatRounds}), which lets the leader recognize replies to messages from before the current
+ * probe.
  */
 public final class Progress {
-  /** Entries of this size may occupy a slow link for a noticeable part of a heartbeat interval. */
+  /**
+   * The size, in bytes, from which the entries in flight count as bulk data. Entries of this size
+   * may occupy a slow link for a noticeable part of a heartbeat interval.
+   */
   private static final int BULK_BYTES = 32 * 1024;
 
   private final InflightWindow window;
@@ -34,21 +46,27 @@ public final class Progress {
   private LogIndex match = LogIndex.ZERO;
 
   /**
-   * The first index of the next message; always higher than {@code match}. In the state {@code
-   * REPLICATE}, the entries between {@code match} and {@code next} are in flight.
+   * The index of the first entry of the next message, which is always higher than {@code match}. In
+   * the state {@code REPLICATE}, the entries between {@code match} and {@code next} are in flight.
    */
   private LogIndex next;
 
-  /** Whether a probe is in flight. A heartbeat resets it, because the probe may have been lost. */
+  /**
+   * True if a probe is in flight. Unless the probe is large, each heartbeat clears this flag,
+   * because the probe may have been lost.
+   */
   private boolean isProbeSent;
 
-  /** Whether the probe in flight has at least {@link #BULK_BYTES}. */
+  /** True if the entries of the probe in flight have a size of at least {@link #BULK_BYTES}. */
   private boolean isProbeLarge;
 
-  /** The round of the last probe; see {@link #probeInRound}. */
+  /** The heartbeat round in which the current probing started; see {@link #probeInRound}. */
   private long probeRound;
 
-  /** Whether the follower gets only heartbeats, because its disk is full. */
+  /**
+   * True if the leader sends only heartbeats and no entries to the follower, because the follower's
+   * disk is full.
+   */
   private boolean isPaused;
 
   /**
@@ -101,7 +119,10 @@ public final class Progress {
     };
   }
 
-  /** Records that the batch which begins at {@link #next()} was sent. */
+  /**
+   * Records that the leader has sent {@code batch}, whose first entry has the index {@link
+   * #next()}.
+   */
   public void sent(EntryBatch batch) {
     if (state == State.PROBE) {
       isProbeLarge = isProbeSent && isProbeLarge || batch.packed().size() >= BULK_BYTES;
@@ -113,12 +134,17 @@ public final class Progress {
   }
 
   /**
-   * Records that the follower's log equals the leader's through {@code matched}. A late reply also
-   * advances {@code match}, but only a reply to the probe's round or a later round ends probing.
+   * Handles an acknowledgement, which reports that the follower's log equals the leader's log
+   * through {@code matched}. A late reply also advances {@code match}, but only a reply to the
+   * probe's round or a later round changes the state from {@code PROBE} to {@code REPLICATE}.
+   *
+   * @param answeredRound the heartbeat round of the acknowledged message
    */
   public void accepted(LogIndex matched, long answeredRound) {
     if (hasBulkInFlight() && matched.equals(LogIndex.ZERO) && next.previous().isAfter(matched)) {
-      return; // The reply to an out-of-band heartbeat says nothing about the follower's log.
+      // Ignore the reply to an out-of-band heartbeat, which bypasses the bulk data and refers to
+      // index 0. The reply contains no information about the follower's log.
+      return;
     }
     match = match.max(matched);
     next = next.max(match.next());
@@ -131,14 +157,15 @@ public final class Progress {
   }
 
   /**
-   * Handles a rejection: the follower's log does not contain the position before the entries of a
-   * message. A late rejection is ignored if the follower has acknowledged more since, or if the
-   * leader has sent another probe since.
+   * Handles a rejection, which reports that the follower's log does not contain the position that
+   * precedes the entries of a message. The leader then lowers {@code next} and starts probing. A
+   * late rejection is ignored if the follower has acknowledged that position in the meantime, or if
+   * the leader has since sent another probe.
    *
-   * @param previous the index before the entries of the rejected message
+   * @param previous the index that precedes the entries of the rejected message
    * @param hint the last position of the follower's log that could match the leader's log
-   * @param answeredRound the round of the rejected message
-   * @return whether to send entries again, in a new round
+   * @param answeredRound the heartbeat round of the rejected message
+   * @return true if the caller should start a new round and send entries again
    */
   public boolean rejected(
       LogIndex previous, LogPosition hint, long answeredRound, RaftLog leaderLog) {
@@ -146,11 +173,12 @@ public final class Progress {
       return false;
     }
     if (probeRound <= answeredRound) {
-      isProbeLarge = false; // The probe is no longer on its way.
+      isProbeLarge = false; // The probe is no longer in flight.
     }
     var wasSent = state == State.PROBE ? previous.equals(next.previous()) : next.isAfter(previous);
-    // Entries that the follower has acknowledged are not sent again. If its disk has lost them,
-    // the follower has to ask for a repair, which starts with a new Progress.
+    // Never move back to entries that the follower has acknowledged. If the follower's disk has
+    // lost such entries, the follower must request a repair, for which the leader creates a new
+    // Progress.
     if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {
       return false;
     }
@@ -175,9 +203,10 @@ public final class Progress {
   }
 
   /**
-   * Sets the round of the next probe; replies to earlier rounds no longer end or restart probing.
-   * Otherwise, on a network that reorders messages, late replies could each trigger a new probe, so
-   * that the number of messages would keep growing.
+   * Sets the heartbeat round in which the next probe is sent. From then on, replies to earlier
+   * rounds can neither complete nor restart probing. Otherwise, on a network that reorders
+   * messages, each late reply could trigger a new probe, and the number of messages would keep
+   * growing.
    */
   public void probeInRound(long newRound) {
     probeRound = newRound;
@@ -209,22 +238,31 @@ public final class Progress {
     probe();
   }
 
-  /** Starts probing for the position at which the logs agree. */
+  /**
+   * Enters the state {@code PROBE}, in which the leader searches for the position up to which its
+   * log and the follower's log agree.
+   */
   public void probe() {
     state = State.PROBE;
     isProbeSent = false;
     window.clear();
   }
 
-  /** Whether so many bytes are in flight that a heartbeat behind them may arrive too late. */
+  /**
+   * Returns true if so many bytes are in flight to the follower that a heartbeat which is queued
+   * behind them may arrive too late. The leader then sends an additional out-of-band heartbeat,
+   * which can overtake the entries.
+   */
   public boolean hasBulkInFlight() {
     return state == State.PROBE ? isProbeSent && isProbeLarge : window.bytes() >= BULK_BYTES;
   }
 
   /**
-   * Called for each heartbeat. Allows another probe, because the last one may have been lost. A
-   * large probe is not repeated, because its copies would fill a slow link; the heartbeat itself
-   * then probes the same position.
+   * Allows the leader to send the probe again, because the previous probe may have been lost. The
+   * leader calls this method for each heartbeat.
+   *
+   * <p>A large probe is not repeated, because the copies would saturate a slow link. In that case,
+   * the heartbeat itself probes the same position.
    */
   public void heartbeat() {
     isProbeSent = isProbeSent && isProbeLarge;

@@ -6,15 +6,23 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Decides which followers of a busy leader get new entries only with the next heartbeat: those
- * without which the last commit was made. They then write one batch in place of many.
+ * Decides to which followers a busy leader sends new entries only with the next heartbeat, instead
+ * of immediately. A commit needs only a quorum, so the leader <em>defers</em> the followers that
+ * were not needed for the latest commit. A deferred follower then writes one large batch to its
+ * disk instead of many small batches. For example, in a group of three peers, the leader and the
+ * faster follower commit each entry, and the slower follower receives the entries with each
+ * heartbeat.
  *
- * <p>If a peer of the fastest quorum stalls, even the leader's own disk, a deferred follower
- * overtakes it after that heartbeat, takes part in the commit, and so is no longer deferred. This
- * rule only delays messages, so safety does not depend on it.
+ * <p>If a peer of the fastest quorum stalls, or even the leader's own disk, a deferred follower
+ * overtakes that peer after the next heartbeat. The follower then takes part in the commit and is
+ * therefore no longer deferred. This optimization only delays messages, so Raft's safety does not
+ * depend on it.
  */
 public final class QuorumFirst {
-  /** With fewer entries between two regular heartbeats, deferring would save no write. */
+  /**
+   * The minimum number of entries between two regular heartbeats at which the leader counts as
+   * busy. With fewer entries, deferring a follower would not save any disk write.
+   */
   private static final int BUSY_ENTRIES = 2;
 
   private final boolean isOn;
@@ -22,20 +30,27 @@ public final class QuorumFirst {
   private final Set<PeerId> deferred = new TreeSet<>();
   private boolean isBusy;
 
-  /** The entries through this index go to all followers. */
+  /** The index through which entries may be sent to all followers, including deferred followers. */
   private LogIndex released = LogIndex.ZERO;
 
   private long bytesSinceRelease;
 
   /**
-   * @param maxDeferredBytes the size at which deferred entries leave without a heartbeat
+   * Creates an instance in which no follower is deferred yet.
+   *
+   * @param isOn true if the optimization is enabled
+   * @param maxDeferredBytes the total size of deferred entries, in bytes, at which they are sent
+   *     without waiting for the next heartbeat
    */
   public QuorumFirst(boolean isOn, int maxDeferredBytes) {
     this.isOn = isOn;
     this.maxDeferredBytes = maxDeferredBytes;
   }
 
-  /** Whether followers may be deferred until the next regular heartbeat. */
+  /**
+   * Returns true if the optimization is enabled and the leader is busy, so that followers may be
+   * deferred until the next regular heartbeat.
+   */
   public boolean isActive() {
     return isOn && isBusy;
   }
@@ -48,7 +63,13 @@ public final class QuorumFirst {
     }
   }
 
-  /** Records that a batch which ends at {@code last} can be sent. */
+  /**
+   * Records that a new batch of entries is ready to be sent. If the deferred entries have reached
+   * the size limit, all entries through {@code last} are released, which means that they may be
+   * sent to deferred followers too.
+   *
+   * @param bytes the size of the batch, in bytes
+   */
   public void batched(LogIndex last, int bytes) {
     bytesSinceRelease += bytes;
     if (bytesSinceRelease >= maxDeferredBytes) {
@@ -61,7 +82,12 @@ public final class QuorumFirst {
     bytesSinceRelease = 0;
   }
 
-  /** Records whether the latest commit was made without a follower. */
+  /**
+   * Updates whether {@code follower} is deferred, after the commit index has advanced.
+   *
+   * @param without true if the latest commit was made without this follower's acknowledgement, in
+   *     which case the follower is deferred
+   */
   public void committed(PeerId follower, boolean without) {
     if (without) {
       deferred.add(follower);
@@ -70,12 +96,18 @@ public final class QuorumFirst {
     }
   }
 
-  /** Whether a follower gets new entries only with the next heartbeat. */
+  /**
+   * Returns true if the leader sends new entries to {@code follower} only with the next heartbeat.
+   */
   public boolean isDeferred(PeerId follower) {
     return deferred.contains(follower);
   }
 
-  /** Whether the message that begins at {@code next} has to wait. */
+  /**
+   * Returns true if the leader must delay the message to {@code follower} whose first entry has the
+   * index {@code next}. This is the case if the follower is deferred and that entry has not been
+   * released to all followers yet.
+   */
   public boolean defers(PeerId follower, LogIndex next) {
     return next.isAfter(released) && deferred.contains(follower);
   }

@@ -3,20 +3,25 @@ package io.pekkoraft.internal.core.raft.rules.session;
 import io.pekkoraft.internal.core.common.util.Bytes;
 
 /**
- * The cached replies of one session, in a ring buffer that is indexed by sequence number (thesis
- * §6.3). The buffer begins at the lowest sequence number whose reply the client may not have
- * received yet.
+ * The cached replies of one client session, which the {@link SessionTable} returns when the client
+ * retries a command that has already been applied (thesis §6.3). The replies are stored in a ring
+ * buffer that is indexed by the commands' sequence numbers. The buffer starts at the lowest
+ * sequence number whose reply the client may not have received yet.
  */
 final class CachedReplies {
   /**
-   * The approximate memory that a cached reply needs in addition to its content. This value affects
-   * when sessions expire, so all peers have to use the same value and it must never change.
+   * The approximate memory that a cached reply needs in addition to its content, in bytes. This
+   * value affects when sessions expire, so all peers must use the same value and it must never
+   * change.
    */
   static final int OVERHEAD_BYTES = 64;
 
   private static final int INITIAL_CAPACITY = 4;
 
-  /** The length is a power of two, so that {@link #slot} can use a bit mask. */
+  /**
+   * The ring buffer of replies. Its length is a power of two, so that {@link #slot} can use a bit
+   * mask.
+   */
   private Bytes[] ring = new Bytes[INITIAL_CAPACITY];
 
   private long lowest;
@@ -33,7 +38,10 @@ final class CachedReplies {
     return lowest;
   }
 
-  /** The highest sequence number with a cached reply; {@code lowest() - 1} if there is none. */
+  /**
+   * Returns the highest sequence number with a cached reply, or {@code lowest() - 1} if no reply is
+   * cached.
+   */
   long highest() {
     return highest;
   }
@@ -43,12 +51,16 @@ final class CachedReplies {
     return bytes;
   }
 
-  /** The reply to a command; null if the command was not applied yet or its reply was discarded. */
+  /**
+   * Returns the cached reply to the command with the given sequence number, or null if the command
+   * has not been applied yet or its sequence number is below {@link #lowest()}. The reply is empty
+   * if {@link #discardContents} has discarded its content.
+   */
   Bytes reply(long sequence) {
     return sequence < lowest || sequence > highest ? null : ring[slot(sequence)];
   }
 
-  /** Stores the reply to the command that follows {@link #highest()}. */
+  /** Stores the reply to the command whose sequence number follows {@link #highest()}. */
   void add(Bytes reply) {
     if (highest + 1 - lowest == ring.length) {
       grow();
@@ -57,7 +69,10 @@ final class CachedReplies {
     bytes += OVERHEAD_BYTES + reply.size();
   }
 
-  /** Replaces each reply by an empty one, which still shows that its command was applied. */
+  /**
+   * Frees memory by replacing each cached reply with an empty reply. An empty reply still shows
+   * that its command was applied, so a retry is not applied again.
+   */
   void discardContents() {
     var withoutContents = (highest + 1 - lowest) * OVERHEAD_BYTES;
     for (var sequence = lowest; bytes > withoutContents; sequence++) {

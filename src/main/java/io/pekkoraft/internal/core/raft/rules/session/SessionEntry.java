@@ -8,7 +8,11 @@ import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
 import java.util.Objects;
 
-/** A log entry about a client session. */
+/**
+ * The decoded content of a log entry that opens, uses, keeps alive or closes a client session. A
+ * session ensures that a command takes effect at most once, even if the client retries it (thesis
+ * §6.3). Every peer applies these entries to its {@link SessionTable}.
+ */
 public sealed interface SessionEntry {
   /**
    * Opens a session and sets the limits for all sessions.
@@ -23,8 +27,10 @@ public sealed interface SessionEntry {
   }
 
   /**
-   * A command for the state machine.
+   * A command for the state machine that is sent within a session.
    *
+   * @param number identifies the command by its session and sequence number, so that a retry can be
+   *     recognized
    * @param command the command as serialized by the application's serializer
    */
   record Command(SerialNumber number, Bytes command) implements SessionEntry {
@@ -35,14 +41,15 @@ public sealed interface SessionEntry {
   }
 
   /**
-   * Keeps a session open without a command.
+   * Prevents a session from expiring while its client sends no commands.
    *
-   * @param lowestUnanswered the lowest sequence number whose reply the client still needs
+   * @param lowestUnanswered the lowest sequence number whose reply the client still needs. The
+   *     cached replies with lower numbers are discarded
    */
   record KeepAlive(SessionId session, long lowestUnanswered) implements SessionEntry {
     public KeepAlive {
       Objects.requireNonNull(session, "session must not be null");
-      new SerialNumber(session, lowestUnanswered, lowestUnanswered); // Checks the range.
+      new SerialNumber(session, lowestUnanswered, lowestUnanswered); // Validates the range.
     }
   }
 

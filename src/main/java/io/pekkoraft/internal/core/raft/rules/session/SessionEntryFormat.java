@@ -8,9 +8,11 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
 /**
- * The binary format of a {@link SessionEntry}, on disk and on the wire. Every change of the format
- * needs a new format version. Below, the number after a field's name is the field's size in bytes.
- * Times are in milliseconds.
+ * Encodes and decodes a {@link SessionEntry} as the payload of a log entry. The same binary format
+ * is used on disk and between nodes, and every change to it requires a new format version.
+ *
+ * <p>In the layout below, the number after a field's name is the size of the field in bytes. Times
+ * are in milliseconds.
  *
  * <pre>
  *   OPEN_SESSION     version:1 session:8 limits

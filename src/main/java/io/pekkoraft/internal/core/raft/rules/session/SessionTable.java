@@ -10,29 +10,39 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The open client sessions. They are replicated state, stored in the same snapshot as the state
- * machine's state (thesis §6.3). All peers make the same changes in the same order, so they expire
- * the same sessions at the same index. Not thread-safe.
+ * The open client sessions of a group, which prevent a command from being applied twice (thesis
+ * §6.3). For example, a client retries a command because the leader failed before replying, so the
+ * log contains the command twice. The table recognizes the second copy by its session and sequence
+ * number, and returns the cached reply to the first copy.
  *
- * <p><b>Time.</b> The timestamps are the elapsed time in which the group had a leader, which
- * follows from the stamps in the log. The clock is the latest of them, and never decreases.
+ * <p>The table is replicated state, and is stored in the same snapshot as the state machine's
+ * state. All peers make the same changes in the same order, so they expire the same sessions at the
+ * same log index. This class is not thread-safe.
+ *
+ * <p><b>Time.</b> The timestamps that are passed to this class measure the elapsed time during
+ * which the group had a leader, and are derived from the entry timestamps in the log. The table's
+ * clock is the highest timestamp so far, so it never decreases.
  *
  * <p><b>Order.</b> The commands of a session are applied in the order of their sequence numbers. A
- * number is skipped only when the client has given its command up, by a higher {@link
- * SerialNumber#lowestUnanswered}. That command is then never applied.
+ * sequence number is skipped only if the client has abandoned that command by sending a higher
+ * {@link SerialNumber#lowestUnanswered}. The skipped command is then never applied.
  *
  * <p><b>Expiry.</b> A session expires when its client has sent nothing for {@link
  * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the least recently
  * used sessions expire. Session ids are never reused, so later commands of an expired session are
- * refused as expired.
+ * rejected as expired.
  *
  * <p>The size of a reply depends on the serializers, which may change between two replays of the
- * log. That size must not decide whether a session expires, because its later commands would be
- * applied in one replay and refused in the other. So if the replies are too large, the table first
- * discards their contents, and sessions expire only if the number of replies is still too high.
+ * log. That size must not decide whether a session expires, because the session's later commands
+ * would then be applied in one replay and rejected in the other. If the cached replies are too
+ * large, the table therefore first discards their contents. Sessions expire only if the fixed
+ * overhead per reply still exceeds the size limit, which depends only on the number of replies.
  */
 public final class SessionTable {
-  /** A placeholder: the leader's limits replace it when the first session is opened. */
+  /**
+   * The placeholder limits of a new table. The leader's limits replace them when the first session
+   * is opened.
+   */
   private static final SessionLimits INITIAL_LIMITS = new SessionLimits(1, 1, 1, 1);
 
   /** The sessions, least recently used first: each lookup moves a session to the end. */
@@ -43,7 +53,10 @@ public final class SessionTable {
   private long replyBytes;
   private boolean hasLegacyRules;
 
-  /** The command for which {@link #decide} returned {@code APPLY}; null if there is none. */
+  /**
+   * The command that is being applied because {@link #decide} returned {@code APPLY} for it, or
+   * null if no command is being applied.
+   */
   private SerialNumber applyingNumber;
 
   private Session applyingSession;
@@ -57,7 +70,10 @@ public final class SessionTable {
     this.limits = limits;
   }
 
-  /** The time of the latest session entry, in milliseconds. */
+  /**
+   * Returns the table's clock, which is the highest timestamp that has been passed to this table,
+   * in milliseconds.
+   */
   public long clock() {
     return clock;
   }
@@ -66,7 +82,11 @@ public final class SessionTable {
     return limits;
   }
 
-  /** Sets whether the size of the replies expires sessions, as it did in release 0.3.0. */
+  /**
+   * Sets whether the rules of release 0.3.0 of this library apply, which is necessary to replay
+   * entries that this release accepted. Under those rules, sessions expire as soon as the cached
+   * replies exceed the size limit, and the contents of the replies are not discarded first.
+   */
   public void setLegacyRules(boolean inEffect) {
     hasLegacyRules = inEffect;
   }
@@ -82,10 +102,10 @@ public final class SessionTable {
 
   /**
    * Opens a session. If a client's request to open a session is committed twice, two sessions are
-   * opened; the unused one expires.
+   * opened, and the unused session eventually expires.
    *
    * @param limits the leader's limits, which apply to all sessions from now on
-   * @param timestampMillis the time of the entry
+   * @param timestampMillis the time of the log entry
    */
   public void open(SessionId id, SessionLimits limits, long timestampMillis) {
     this.limits = limits;
@@ -95,10 +115,11 @@ public final class SessionTable {
   }
 
   /**
-   * Decides whether a committed command is applied. If the decision is {@link
-   * SessionDecision.Kind#APPLY}, the next call must be {@link #applied} or {@link #notApplied}.
+   * Decides whether a committed command must be applied to the state machine, is a duplicate, or
+   * must be rejected. If the decision is {@link SessionDecision.Kind#APPLY}, the next call must be
+   * {@link #applied} or {@link #notApplied}.
    *
-   * @param timestampMillis the time of the entry
+   * @param timestampMillis the time of the log entry
    */
   public SessionDecision decide(SerialNumber number, long timestampMillis) {
     var session = touch(number.session(), number.lowestUnanswered(), timestampMillis);
@@ -141,7 +162,8 @@ public final class SessionTable {
     replyBytes += applyingSession.replies().bytes();
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
       discardReplyContents(
-          applyingSession); // Discarding those of other sessions would not suffice.
+          // Discarding the replies of other sessions would not free enough memory.
+          applyingSession);
     }
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
       // This session alone exceeds the limit. Remove it now: expireExcess() would first expire all
@@ -194,8 +216,8 @@ public final class SessionTable {
   }
 
   /**
-   * Encodes the table for a snapshot (§7). Peers that have applied the same entries get the same
-   * bytes.
+   * Encodes the table for a snapshot (§7). Peers that have applied the same entries produce the
+   * same bytes.
    */
   public Bytes encode() {
     requireNotApplying();
@@ -230,8 +252,8 @@ public final class SessionTable {
   }
 
   /**
-   * Records a request of the session's client, and discards the replies that the client no longer
-   * needs. Returns null if the session is not open.
+   * Records activity of the session's client, and discards the cached replies that the client no
+   * longer needs. Returns the session, or null if the session is not open.
    */
   private Session touch(SessionId id, long lowestUnanswered, long timestampMillis) {
     advance(timestampMillis);
@@ -284,9 +306,11 @@ public final class SessionTable {
   }
 
   /**
-   * The decision about a committed command of a session.
+   * The result of {@link SessionTable#decide}, which specifies how to handle a committed command of
+   * a session.
    *
-   * @param reply the cached reply; empty unless {@code kind} is {@link Kind#ALREADY_APPLIED}
+   * @param reply the cached reply if {@code kind} is {@link Kind#ALREADY_APPLIED}, and otherwise
+   *     empty
    */
   public record SessionDecision(Kind kind, Bytes reply) {
     static final SessionDecision APPLY = new SessionDecision(Kind.APPLY, Bytes.EMPTY);
@@ -301,13 +325,24 @@ public final class SessionTable {
       return new SessionDecision(Kind.ALREADY_APPLIED, reply);
     }
 
-    /** The possible decisions. Only {@link #APPLY} calls the state machine. */
+    /**
+     * The possible decisions about a command. The command is passed to the state machine only for
+     * {@link #APPLY}.
+     */
     public enum Kind {
-      /** The command is new: apply it, then call {@link SessionTable#applied}. */
+      /**
+       * The command is new. The caller must apply it and then call {@link SessionTable#applied}.
+       */
       APPLY,
-      /** The command was applied before; send the cached reply. */
+      /**
+       * The command has been applied before. The caller must return the cached reply instead of
+       * applying the command again.
+       */
       ALREADY_APPLIED,
-      /** A late copy of a command whose reply the client no longer needs. */
+      /**
+       * The command is not applied, because it is a late copy of a command whose reply the client
+       * no longer needs.
+       */
       REPLY_DISCARDED,
       /**
        * The command is not applied, because the session has too many commands in flight. The client
@@ -315,8 +350,8 @@ public final class SessionTable {
        */
       TOO_FAR_AHEAD,
       /**
-       * The command is not applied, because its predecessor is not applied yet, and the client has
-       * not given the predecessor up. The client may send both again.
+       * The command is not applied, because the preceding command of the session has neither been
+       * applied nor been abandoned by the client. The client may send both commands again.
        */
       OUT_OF_ORDER,
       /**
@@ -342,7 +377,7 @@ public final class SessionTable {
       return id;
     }
 
-    /** The table's clock at the client's last request, in milliseconds. */
+    /** Returns the time of the client's last request, in milliseconds on the table's clock. */
     long lastUsed() {
       return lastUsed;
     }

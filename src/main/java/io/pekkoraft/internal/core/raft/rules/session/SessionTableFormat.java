@@ -13,17 +13,24 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The format of the session table in a snapshot, on disk and on the wire. Times are in
- * milliseconds. Records have no field names, so that the largest table fits into one byte array.
+ * Encodes and decodes a {@link SessionTable} for a snapshot. The same CBOR format is used on disk
+ * and between nodes. Times are in milliseconds. The records are written as arrays without field
+ * names, so that even the largest possible table fits into one byte array.
  */
 final class SessionTableFormat {
   private static final CborFormat<Table> FORMAT = new CborFormat<>("session table", 3, Table.class);
 
-  /** The least recently used session comes first. */
+  /**
+   * The stored form of the session table. The sessions are listed with the least recently used
+   * session first.
+   */
   @JsonFormat(shape = Shape.ARRAY)
   private record Table(long clock, StoredLimits limits, List<Row> sessions) {}
 
-  /** A session, with its replies from the sequence number {@code lowestUnanswered} on. */
+  /**
+   * The stored form of one session. The replies belong to consecutive sequence numbers, starting at
+   * {@code lowestUnanswered}.
+   */
   @JsonFormat(shape = Shape.ARRAY)
   private record Row(long id, long lastUsed, long lowestUnanswered, List<ByteBuffer> replies) {}
 

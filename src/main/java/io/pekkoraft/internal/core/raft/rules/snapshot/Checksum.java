@@ -4,7 +4,8 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import java.util.zip.CRC32C;
 
 /**
- * A CRC-32C checksum that is computed incrementally. It detects accidental damage, not tampering.
+ * An incrementally computed CRC-32C checksum, used to verify snapshots and their chunks. It detects
+ * accidental corruption, but not deliberate tampering.
  */
 public final class Checksum {
   private final CRC32C crc = new CRC32C();

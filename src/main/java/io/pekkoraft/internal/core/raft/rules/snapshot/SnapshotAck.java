@@ -4,31 +4,48 @@ package io.pekkoraft.internal.core.raft.rules.snapshot;
  * A follower's reply to a {@link SnapshotChunk}, which reports how much of the snapshot the
  * follower has received.
  *
- * @param round the {@link SnapshotChunk#round} of the chunk that is answered
+ * @param transfer the transfer to which the answered chunk belongs
+ * @param round the {@link SnapshotChunk#round} of the answered chunk, by which the leader
+ *     recognizes outdated replies
  * @param accepted the number of bytes that the follower has accepted, which is the offset of the
  *     next expected byte
- * @param written the number of accepted bytes that the follower has written to its file; for {@link
- *     Decision#INSTALLED}, the length of the snapshot
+ * @param written the number of accepted bytes that the follower has written to its file. For {@link
+ *     Decision#INSTALLED}, it is the length of the snapshot
  * @param decision how the follower has handled the chunk
  */
 public record SnapshotAck(
     SnapshotTransfer transfer, long round, long accepted, long written, Decision decision) {
-  /** The decision of a follower about a chunk. */
+  /**
+   * How a follower has handled a chunk.
+   *
+   * <p>{@link #BEHIND} and {@link #COPYING} occur only for a state machine that keeps its data on
+   * disk, such as the event store. The snapshot of such a state machine does not contain the data.
+   * The follower copies the data from another node, and can install the snapshot only when its data
+   * is at least as new as the snapshot.
+   */
   public enum Decision {
-    /** The chunk was accepted, was only a probe, or had been received before. */
+    /**
+     * The chunk was accepted, had been received before, or was a probe (an empty chunk that only
+     * asks for the follower's progress).
+     */
     ACCEPTED,
-    /** A previous chunk is missing. The leader must continue from {@code accepted}. */
+    /**
+     * The chunk was not accepted, because an earlier chunk is missing. The leader must resume the
+     * transfer from the offset {@code accepted}.
+     */
     GAP,
     /** The snapshot is installed, or the follower already had all entries that it includes. */
     INSTALLED,
     /**
-     * The follower's data on disk is older than the snapshot. The leader must offer the same
-     * snapshot again, so that the follower can reach it.
+     * The follower cannot install the snapshot yet, because its state machine's data on disk is
+     * older than the snapshot. The leader must offer the same snapshot again instead of a newer
+     * snapshot, so that the follower's data can catch up with it.
      */
     BEHIND,
     /**
-     * The follower copies its data, which may take hours. The leader must go on offering its newest
-     * snapshot, and need not keep the log before that.
+     * The follower is copying its state machine's data from another node, which may take hours. The
+     * leader must keep offering its newest snapshot, and does not need to retain the log entries
+     * before that snapshot.
      */
     COPYING
   }

@@ -3,11 +3,13 @@ package io.pekkoraft.internal.core.raft.rules.snapshot;
 import io.pekkoraft.internal.core.common.util.Bytes;
 
 /**
- * A chunk of a snapshot for a follower (InstallSnapshot, Figure 13 of the Raft paper). A chunk
- * without content is a probe, which asks for the follower's progress.
+ * A part of a snapshot that a leader sends to a follower (InstallSnapshot, Figure 13 of the Raft
+ * paper). A chunk without content is a <em>probe</em>, which asks the follower how much of the
+ * snapshot it has received.
  *
- * @param round increases whenever the leader resumes the transfer after a gap or a timeout. The
- *     reply repeats the round, so that the leader recognizes outdated replies
+ * @param round a counter that increases whenever the leader resumes the transfer after a missing
+ *     chunk or a timeout. The reply repeats the round, so that the leader can recognize outdated
+ *     replies
  * @param offset the offset of {@code content} in the snapshot, in bytes
  * @param checksum the CRC-32C of {@code content}
  */

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.core.raft.rules.snapshot;
 
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 
-/** A snapshot could not be read or written, or its directory could not be used. */
+/** Thrown if a snapshot cannot be read or written, or if the snapshot directory cannot be used. */
 public final class SnapshotException extends RuntimeException {
   public SnapshotException(String message) {
     super(message);

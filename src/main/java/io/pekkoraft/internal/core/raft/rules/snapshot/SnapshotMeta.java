@@ -6,9 +6,9 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 /**
  * The metadata of a snapshot (§7).
  *
- * @param position the position of the last entry that the snapshot includes
- * @param configuration the group's id and its configuration at that entry, serialized
- * @param length the size of the content in bytes
+ * @param position the term and index of the last entry that the snapshot includes
+ * @param configuration the group's id and its configuration as of that entry, in serialized form
+ * @param length the size of the snapshot's content, in bytes
  * @param checksum the CRC-32C of the whole content
  */
 public record SnapshotMeta(LogPosition position, Bytes configuration, long length, int checksum) {

@@ -6,9 +6,13 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * The follower's side of snapshot transfers: decides which chunks to accept and what to reply (§7).
- * It accesses no files. The caller executes the returned steps in order, and reports each result
- * together with the step's {@link Attempt}.
+ * The follower's side of snapshot transfers, which decides which chunks to accept and what to reply
+ * to the leader (§7). The leader's side is {@link SnapshotSender}. The leader starts or resumes a
+ * transfer with a <em>probe</em>, an empty chunk that asks for the follower's progress.
+ *
+ * <p>This class does not access files. For each chunk, {@link #onChunk} returns a {@link Step},
+ * such as opening a file or writing to it. The caller ({@code SnapshotInstaller}) executes the
+ * steps in order, and reports each result together with the step's {@link Attempt}.
  */
 public final class SnapshotReceiver {
   private final LongSupplier attemptNumbers;
@@ -16,10 +20,15 @@ public final class SnapshotReceiver {
   private Attempt attempt;
   private SnapshotChunk latestChunk;
 
-  /** The number of bytes that were accepted for writing. */
+  /**
+   * The number of bytes of the snapshot that have been accepted, including bytes whose write is
+   * still pending.
+   */
   private long accepted;
 
-  /** The number of bytes in the file; {@code written <= accepted}. */
+  /**
+   * The number of bytes that have been written to the file, which never exceeds {@link #accepted}.
+   */
   private long written;
 
   private enum State {
@@ -29,46 +38,67 @@ public final class SnapshotReceiver {
     COMPLETE
   }
 
-  /** An attempt to receive a snapshot. Late results of earlier attempts are ignored. */
+  /**
+   * Identifies one attempt to receive a snapshot. File operations complete asynchronously, so each
+   * result carries its attempt, and late results of earlier attempts are ignored.
+   */
   public record Attempt(long number) {}
 
-  /** The next action of the caller, after a chunk was received. */
+  /**
+   * The action that the caller must perform after it has passed a chunk to {@link
+   * SnapshotReceiver#onChunk}.
+   */
   public sealed interface Step {
-    /** Do nothing. */
+    /** The caller must ignore the chunk and send no reply. */
     record Ignore() implements Step {}
 
     /**
-     * Open a file for {@code meta}, and then call {@link #opened}. This ends the previous attempt.
+     * The caller must open a file for the snapshot {@code meta}, and then call {@link #opened}.
+     * This step starts a new attempt and cancels the previous attempt.
      */
     record Open(Attempt attempt, SnapshotMeta meta) implements Step {}
 
-    /** Write the content, and then call {@link #written}. */
+    /**
+     * The caller must write {@code content} to the file at {@code offset}, and then call {@link
+     * #written}.
+     */
     record Write(Attempt attempt, long offset, Bytes content) implements Step {}
 
-    /** Send the reply to the leader. */
+    /** The caller must send {@code ack} to the leader. */
     record Reply(SnapshotAck ack) implements Step {}
   }
 
   private static final Step IGNORE = new Step.Ignore();
 
   /**
-   * @param attemptNumbers returns a number that no earlier attempt of this peer had
+   * Creates a receiver with no transfer in progress.
+   *
+   * @param attemptNumbers supplies the number of each new attempt, which must differ from the
+   *     numbers of all earlier attempts of this peer
    */
   public SnapshotReceiver(LongSupplier attemptNumbers) {
     this.attemptNumbers = attemptNumbers;
   }
 
-  /** The snapshot that is being received; empty if there is none. */
+  /**
+   * Returns the metadata of the snapshot that is being received, or empty if no transfer is in
+   * progress.
+   */
   public Optional<SnapshotMeta> receiving() {
     return state == State.IDLE ? Optional.empty() : Optional.of(latestChunk.meta());
   }
 
-  /** Whether the whole content is written, so that the snapshot can be committed. */
+  /**
+   * Returns true if the whole content of the snapshot has been written, so that the caller can
+   * finish the file and install the snapshot.
+   */
   public boolean isComplete() {
     return state == State.COMPLETE;
   }
 
-  /** The written fraction of the content, from 0 to 1. */
+  /**
+   * Returns the fraction of the snapshot's content that has been written to the file, from 0 to 1.
+   */
   public double progress() {
     if (state != State.RECEIVING) {
       return isComplete() ? 1 : 0;
@@ -77,18 +107,23 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Handles a chunk from the leader of the current term. If the follower has already committed all
-   * entries that the chunk's snapshot includes, the caller must answer with {@link #replyInstalled}
-   * instead. Otherwise a late chunk would restart a transfer that has ended.
+   * Handles a chunk from the leader of the current term, and returns the step that the caller must
+   * perform.
+   *
+   * <p>If the follower has already committed all entries that the chunk's snapshot includes, the
+   * caller must respond with {@link #replyInstalled} instead of calling this method. Otherwise a
+   * late chunk could restart a transfer that has already completed.
    */
   public Step onChunk(SnapshotChunk chunk) {
     var isOutdated = latestChunk != null && latestChunk.transfer().isNewerThan(chunk.transfer());
-    // After a failure, chunks that are still in flight must not start the next attempt at once.
+    // After a failed attempt, ignore everything except a probe, because chunks that are still in
+    // flight must not start the next attempt immediately.
     var isLeftOver = latestChunk != null && state == State.IDLE && !chunk.isProbe();
     if (isOutdated || isLeftOver || !chunk.isValid()) {
       return IGNORE;
     }
-    // A later leader may continue with the same snapshot.
+    // Compare the snapshots instead of the transfers, because a later leader may resume sending the
+    // same snapshot.
     var sameSnapshot = state != State.IDLE && latestChunk.meta().equals(chunk.meta());
     if (sameSnapshot
         && latestChunk.transfer().equals(chunk.transfer())
@@ -126,10 +161,10 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Records that the file is open and its existing content is valid.
+   * Records that the file has been opened, and that any content that it already has is valid.
    *
    * @param nextOffset the offset of the next expected byte
-   * @return the reply for the leader; empty if the attempt is outdated
+   * @return the reply for the leader, or empty if the attempt is outdated
    */
   public Optional<SnapshotAck> opened(Attempt reportedAttempt, long nextOffset) {
     if (state != State.OPENING || !reportedAttempt.equals(attempt)) {
@@ -160,18 +195,21 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Records that the snapshot is installed, which ends its transfer.
+   * Records that the snapshot has been installed, which completes its transfer.
    *
-   * @return the reply for the leader; empty if the attempt is outdated
+   * @return the reply for the leader, or empty if the attempt is outdated
    */
   public Optional<SnapshotAck> installed(Attempt reportedAttempt) {
     return end(reportedAttempt, Decision.INSTALLED);
   }
 
   /**
-   * Records that the data on disk is older than the snapshot. The next probe starts a new attempt.
+   * Records that the received snapshot cannot be installed yet, because the state machine keeps its
+   * data on disk and that data is older than the snapshot. The leader's next probe starts a new
+   * attempt.
    *
-   * @return the reply for the leader; empty if the attempt is outdated
+   * @param isCopying true if the follower is already copying the data from another node
+   * @return the reply for the leader, or empty if the attempt is outdated
    */
   public Optional<SnapshotAck> dataBehind(Attempt reportedAttempt, boolean isCopying) {
     return end(reportedAttempt, isCopying ? Decision.COPYING : Decision.BEHIND);
@@ -201,15 +239,18 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * The reply to {@code chunk} if the follower has already committed all entries that the snapshot
-   * includes.
+   * Returns the reply to {@code chunk} for a follower that does not need the snapshot, because it
+   * has already committed all entries that the snapshot includes.
    */
   public static SnapshotAck replyInstalled(SnapshotChunk chunk) {
     var length = chunk.meta().length();
     return new SnapshotAck(chunk.transfer(), chunk.round(), length, length, Decision.INSTALLED);
   }
 
-  /** The reply to a {@code chunk} that has to wait for a copy of the data. */
+  /**
+   * Returns the reply to {@code chunk} for a follower that cannot install the snapshot until it has
+   * finished copying its state machine's on-disk data from another node.
+   */
   public static SnapshotAck replyCopying(SnapshotChunk chunk) {
     return new SnapshotAck(chunk.transfer(), chunk.round(), 0, 0, Decision.COPYING);
   }

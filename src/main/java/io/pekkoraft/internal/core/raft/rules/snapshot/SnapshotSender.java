@@ -5,11 +5,16 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotAck.Decision;
 import java.util.Optional;
 
 /**
- * The leader's side of one snapshot transfer: decides what to send next (§7). The caller reads each
- * chunk asynchronously, and then sends it if {@link #isCurrent} still holds.
+ * The leader's side of one snapshot transfer to a follower (§7). This class decides which chunk of
+ * the snapshot to send next, and performs no I/O itself. The caller obtains a byte range from
+ * {@link #next}, reads that range asynchronously, and then sends the chunk if {@link #isCurrent}
+ * still returns true for the range.
  *
- * <p>Messages may be lost. A transfer starts with a probe, and so does each attempt to resume it
- * after a timeout. The reply to a probe contains the follower's progress.
+ * <p>Chunks and replies may be lost. A transfer therefore starts with a <em>probe</em>, an empty
+ * chunk to which the follower replies with the number of bytes that it already has. The leader then
+ * streams chunks from that offset, and sends another probe if the follower does not reply in time.
+ * The <em>window</em> limits the number of bytes that have been sent but that the follower has not
+ * yet written.
  */
 public final class SnapshotSender {
   private final SnapshotTransfer transfer;
@@ -17,28 +22,45 @@ public final class SnapshotSender {
   private final SnapshotTransferLimits limits;
   private State state = State.PROBE;
 
-  /** The offset in bytes of the next chunk to send. */
+  /** The offset in the snapshot of the next chunk to send, in bytes. */
   private long sent;
 
   /** The number of bytes that the follower has reported as written; {@code written <= sent}. */
   private long written;
 
-  /** See {@link SnapshotChunk#round}. */
+  /**
+   * The current round, which increases whenever the leader resumes the transfer after a missing
+   * chunk or schedules a new probe. Replies repeat the round, so that outdated replies can be
+   * recognized. See {@link SnapshotChunk#round}.
+   */
   private long round;
 
   private long ticksWithoutReply;
 
-  /** Which bytes of the snapshot a chunk carries; a chunk of size 0 is a probe. */
+  /**
+   * The range of the snapshot's bytes that one chunk carries. A range of size 0 stands for a probe,
+   * which only asks for the follower's progress.
+   */
   public record ChunkRange(SnapshotTransfer transfer, long round, long offset, int size) {}
 
   private enum State {
-    /** A probe has to be sent. */
+    /** The leader must send a probe to find out how much of the snapshot the follower has. */
     PROBE,
-    /** A probe was sent. Nothing else is sent until it is answered or has timed out. */
+    /**
+     * The leader has sent a probe, and sends nothing else until the follower replies or the probe
+     * times out.
+     */
     PROBED,
-    /** Chunks are sent as far as the window allows. */
+    /**
+     * The leader sends chunks as long as they fit into the window, which limits the bytes that the
+     * follower has not yet written.
+     */
     STREAM,
-    /** The follower waits for a copy of its data. The next tick asks it again. */
+    /**
+     * The follower cannot install the snapshot yet, because its state machine keeps its data on
+     * disk and must first copy that data from another node. The next {@link SnapshotSender#tick}
+     * schedules a new probe.
+     */
     POSTPONED,
     INSTALLED
   }
@@ -58,12 +80,16 @@ public final class SnapshotSender {
     return meta;
   }
 
-  /** Whether the follower has installed the snapshot. */
+  /** Returns true if the follower has reported that it has installed the snapshot. */
   public boolean isInstalled() {
     return state == State.INSTALLED;
   }
 
-  /** Whether the follower has answered that it waits for a copy of its data. */
+  /**
+   * Returns true if the follower has replied that it cannot install the snapshot until its state
+   * machine has copied its on-disk data from another node. The next {@link #tick} clears this state
+   * and schedules a new probe.
+   */
   public boolean isPostponed() {
     return state == State.POSTPONED;
   }
@@ -72,7 +98,7 @@ public final class SnapshotSender {
     return ticksWithoutReply;
   }
 
-  /** The fraction of the content that the follower has written, from 0 to 1. */
+  /** Returns the fraction of the snapshot that the follower has written, from 0 to 1. */
   public double progress() {
     if (isInstalled()) {
       return 1;
@@ -80,7 +106,10 @@ public final class SnapshotSender {
     return meta.length() == 0 ? 0 : (double) written / meta.length();
   }
 
-  /** The range of the next chunk to send. Call this method until the result is empty. */
+  /**
+   * Returns the range of the next chunk to send, or empty if nothing may be sent now. The returned
+   * range counts as sent. Call this method repeatedly until the result is empty.
+   */
   public Optional<ChunkRange> next() {
     if (state == State.PROBE) {
       state = State.PROBED;
@@ -90,8 +119,8 @@ public final class SnapshotSender {
     if (state != State.STREAM || space <= 0) {
       return Optional.empty();
     }
-    // A chunk is sent only if the window has space for all of it. Otherwise the chunks would become
-    // smaller and smaller.
+    // Send a chunk only if the window has space for the whole chunk. Filling the remaining space
+    // with a partial chunk would make the chunks smaller and smaller.
     var size = Math.min(limits.chunkBytes(), meta.length() - sent);
     if (size > space) {
       return Optional.empty();
@@ -101,14 +130,19 @@ public final class SnapshotSender {
     return Optional.of(range);
   }
 
-  /** Whether the chunk with this range should still be sent after it was read. */
+  /**
+   * Returns true if the chunk with the given range should still be sent, now that the caller has
+   * read its content. The range is outdated if it belongs to another transfer or an earlier round,
+   * or if the follower has installed the snapshot in the meantime.
+   */
   public boolean isCurrent(ChunkRange range) {
     return range.transfer().equals(transfer) && range.round() == round && !isInstalled();
   }
 
   /**
-   * Handles a reply of the follower. A reply of an earlier round is ignored, unless a probe is
-   * unanswered or the reply reports INSTALLED.
+   * Handles the follower's reply to a chunk or a probe. A progress report from an earlier round is
+   * ignored, unless the leader is waiting for the reply to a probe. The decisions {@code
+   * INSTALLED}, {@code BEHIND} and {@code COPYING} take effect regardless of the round.
    */
   public void onAck(SnapshotAck ack) {
     if (!ack.transfer().equals(transfer) || isInstalled()) {
@@ -120,8 +154,8 @@ public final class SnapshotSender {
       ticksWithoutReply = 0;
       state = State.POSTPONED;
     } else if (isValid(ack) && state == State.PROBED) {
-      // Accept the late reply to an earlier probe as well: on a slow link, every reply may arrive
-      // after the timeout.
+      // Accept a late reply to an earlier probe as well, because on a slow link every reply may
+      // arrive after its probe has timed out.
       ticksWithoutReply = 0;
       continueFrom(ack);
       state = State.STREAM;
@@ -137,11 +171,13 @@ public final class SnapshotSender {
       sent = Math.max(sent, ack.accepted());
     } else if (ack.accepted() >= written) {
       continueFrom(ack);
-      // Ignore further replies of this round: each chunk after the gap causes the same reply.
+      // Start a new round, so that further replies of the old round are ignored. Each chunk that
+      // was sent after the missing chunk causes the same GAP reply.
       round++;
     }
-    // Otherwise the follower has lost content that it had written. The leader waits for a timeout
-    // before it probes again, so that a follower's faulty disk does not cause a tight loop.
+    // If neither branch applies, the follower has lost content that it had reported as written. The
+    // leader then waits for the timeout before it probes again, so that a faulty disk on the
+    // follower does not cause a tight loop.
   }
 
   private void continueFrom(SnapshotAck ack) {
@@ -154,8 +190,9 @@ public final class SnapshotSender {
   }
 
   /**
-   * Counts the ticks without a reply, and schedules a new probe after {@code resendAfterHeartbeats}
-   * ticks. Call this method about once per heartbeat interval.
+   * Advances the transfer's timeout by one tick. Schedules a new probe after every {@code
+   * resendAfterHeartbeats} ticks without a reply, or immediately if the follower has postponed the
+   * installation. Call this method about once per heartbeat interval.
    */
   public void tick() {
     ticksWithoutReply++;

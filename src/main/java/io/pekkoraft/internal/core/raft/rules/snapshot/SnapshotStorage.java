@@ -5,46 +5,58 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import java.util.Collection;
 
 /**
- * Stores the snapshots of a peer (§7). A committed snapshot is complete, durable and immutable. An
- * uncommitted snapshot is never used. The peer's journal records which committed snapshot is the
- * current one.
+ * Stores the snapshots of one peer (§7). A snapshot is either written from the peer's own state or
+ * received from a leader, and is then <em>committed</em>, which makes it complete, durable and
+ * immutable. (This commit is local, and is unrelated to the commit of log entries.) An uncommitted
+ * snapshot is never used. The storage may hold several committed snapshots, and the peer's journal
+ * records which of them is current.
  *
- * <p>The methods may block for disk I/O, so they must not be called on the peer's thread. Different
- * snapshots may be used on different threads; each {@link NewSnapshot}, {@link IncomingSnapshot}
- * and {@link OpenSnapshot} must be used by one thread at a time.
+ * <p>The methods may block for disk I/O, so they must not be called on the thread that runs the
+ * peer's actor. Different snapshots may be used on different threads, but each {@link NewSnapshot},
+ * {@link IncomingSnapshot} and {@link OpenSnapshot} must be used by one thread at a time.
  *
  * <p>The methods throw a {@link SnapshotException} if they fail.
  */
 public interface SnapshotStorage extends AutoCloseable {
   /**
-   * Starts a snapshot of this peer's own state. Unlike a received snapshot, it can't be resumed
-   * after an interruption.
+   * Starts writing a snapshot of this peer's own state. Unlike a snapshot that is received from a
+   * leader, this snapshot cannot be resumed after an interruption.
+   *
+   * @param position the term and index of the last log entry that the snapshot includes
+   * @param configuration the group's serialized membership configuration, which is stored with the
+   *     snapshot
    */
   NewSnapshot write(LogPosition position, Bytes configuration);
 
   /**
-   * Starts to receive a snapshot from a leader, or resumes an earlier attempt with the same {@code
-   * meta}, even from before a restart. Received data of any other snapshot is deleted.
+   * Starts receiving a snapshot from a leader, or resumes an earlier attempt with the same {@code
+   * meta}, even if the peer has restarted since. Any other partially received snapshot is deleted.
    */
   IncomingSnapshot receive(SnapshotMeta meta);
 
-  /** Opens a committed snapshot. Its content is verified while it is read. */
+  /** Opens a committed snapshot for reading. The content is verified as it is read. */
   OpenSnapshot read(SnapshotId id);
 
   /**
-   * Deletes all committed snapshots except {@code ids}, and any partly received snapshot that is
-   * not newer than the newest of {@code ids}. A deleted snapshot that is being read remains
-   * readable until it is closed.
+   * Deletes all committed snapshots except those listed in {@code ids}. Also deletes any partially
+   * received snapshot that is not newer than the newest snapshot in {@code ids}. A deleted snapshot
+   * that is open for reading remains readable until it is closed.
    */
   void retain(Collection<SnapshotId> ids);
 
-  /** Releases the directory, so that another storage can use it. */
+  /** Releases the snapshot directory, so that another storage instance can use it. */
   @Override
   void close();
 
-  /** A snapshot that is being written. Closing it before {@link #commit} aborts it. */
+  /**
+   * A snapshot of the peer's own state that is being written. Closing the snapshot before {@link
+   * #commit} discards it.
+   */
   interface NewSnapshot extends AutoCloseable {
-    /** Appends to the content. The array may be reused afterwards. */
+    /**
+     * Appends bytes to the snapshot's content. The caller may reuse the array after this method
+     * returns.
+     */
     void write(byte[] array, int offset, int size);
 
     /** Completes the snapshot atomically. When this method returns, the snapshot is durable. */
@@ -59,20 +71,24 @@ public interface SnapshotStorage extends AutoCloseable {
    * the transfer can be resumed.
    */
   interface IncomingSnapshot extends AutoCloseable {
-    /** The offset of the next expected byte. */
+    /**
+     * Returns the offset at which the next chunk must start, which is the number of bytes received
+     * so far.
+     */
     long nextOffset();
 
     /**
-     * Appends a chunk.
+     * Appends a received chunk to the snapshot's content.
      *
      * @throws IllegalArgumentException if {@code offset} is not {@link #nextOffset()}, or the chunk
-     *     exceeds the length of the snapshot
+     *     extends beyond the end of the snapshot
      */
     void append(long offset, Bytes content);
 
     /**
-     * Completes the snapshot if its length and its checksum are correct. Otherwise all received
-     * data is deleted, because it is unknown which part is wrong.
+     * Completes the snapshot if its length and its checksum are correct. Otherwise this method
+     * deletes all received data, because it cannot determine which part is wrong, and throws a
+     * {@link SnapshotException}.
      */
     SnapshotMeta commit();
 
@@ -80,7 +96,7 @@ public interface SnapshotStorage extends AutoCloseable {
     void close();
   }
 
-  /** A committed snapshot that can be read in any order. */
+  /** A committed snapshot that is open for reading at arbitrary offsets. */
   interface OpenSnapshot extends AutoCloseable {
     /**
      * Reads {@code maxBytes} bytes at {@code offset}, or fewer if the content ends earlier. The

@@ -4,12 +4,16 @@ import io.pekkoraft.Term;
 
 /**
  * Identifies one transfer of a snapshot from a leader to a follower. Each chunk and each reply
- * names its transfer, so that late messages of an earlier transfer are ignored.
+ * carries this identifier, so that delayed messages of an earlier transfer can be ignored.
  *
- * @param number increases with each transfer that the leader of {@code term} starts
+ * @param term the term of the leader that sends the snapshot
+ * @param number a counter that increases with each transfer that the leader of {@code term} starts
  */
 public record SnapshotTransfer(Term term, long number) {
-  /** Whether this transfer was started after {@code other}, by the same leader or a later one. */
+  /**
+   * Returns true if this transfer was started after {@code other}, either by the same leader or by
+   * the leader of a later term.
+   */
   public boolean isNewerThan(SnapshotTransfer other) {
     return term.equals(other.term) ? number > other.number : term.isNewerThan(other.term);
   }

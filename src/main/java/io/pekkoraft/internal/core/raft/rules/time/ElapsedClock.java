@@ -3,14 +3,19 @@ package io.pekkoraft.internal.core.raft.rules.time;
 import java.util.function.LongSupplier;
 
 /**
- * A peer's lower bound of its group's elapsed time. As the leader, the peer stamps entries with it.
+ * A peer's estimate of its group's <em>elapsed time</em>, the monotonic time on which timer delays
+ * are based. The estimate is a lower bound. While the peer is the leader, it writes the value of
+ * this clock into log entries as their entry timestamp.
  *
- * <p>A wall clock can't measure a delay, because it jumps, and the monotonic clocks of two peers
- * can't be compared. But a peer receives an entry after its leader has stamped it. So this clock
- * shows the last stamp of the log, plus the monotonic time since the peer has received that stamp
- * or has read it from its disk. If a follower received the stamp 5000 ms and is elected 700 ms
- * later, it stamps its first entry with 5700 ms. An election thus loses only the delay of one
- * message, and the difference of two stamps never exceeds the time that has really passed.
+ * <p>A wall clock cannot measure a delay, because it can jump, and the monotonic clocks of two
+ * peers cannot be compared. However, a peer always receives an entry after the leader has assigned
+ * the entry's timestamp. This clock therefore shows the last entry timestamp in the log, plus the
+ * monotonic time since the peer received that timestamp or read it from disk.
+ *
+ * <p>For example, if a follower receives the timestamp 5000 ms and is elected 700 ms later, its
+ * first entry has the timestamp 5700 ms. A change of leader thus loses only the transmission delay
+ * of one message, and the difference between two timestamps never exceeds the time that has
+ * actually passed.
  */
 public final class ElapsedClock {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -20,7 +25,9 @@ public final class ElapsedClock {
   private long receivedAtNanos;
 
   /**
-   * @param nanoTime the peer's monotonic clock
+   * Creates a clock that starts at 0.
+   *
+   * @param nanoTime the peer's monotonic clock, in nanoseconds
    */
   public ElapsedClock(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -28,15 +35,18 @@ public final class ElapsedClock {
   }
 
   /**
-   * Continues from the last stamp of the log, even if that sets this clock back. The leader of that
-   * stamp may have lost time, and the timers that it has started count by its clock.
+   * Sets this clock to the last entry timestamp in the log, even if that moves the clock backward.
+   * The clock of the leader that wrote the timestamp may be behind this clock, and the deadlines of
+   * the timers started under that leader are based on the leader's clock.
    */
   public void continueFrom(long elapsedMillis) {
     stampMillis = elapsedMillis;
     receivedAtNanos = nanoTime.getAsLong();
   }
 
-  /** The elapsed time, rounded down to milliseconds. */
+  /**
+   * Returns the group's elapsed time as this peer estimates it, rounded down to whole milliseconds.
+   */
   public long nowMillis() {
     return stampMillis + (nanoTime.getAsLong() - receivedAtNanos) / NANOS_PER_MILLI;
   }

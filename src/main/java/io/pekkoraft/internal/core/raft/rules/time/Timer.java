@@ -7,30 +7,39 @@ import io.pekkoraft.internal.core.raft.rules.log.EntryTimestamp;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 
 /**
- * A pending timer.
+ * A timer that a state machine has started and that has not fired yet. When the timer is due, the
+ * leader appends a {@link TimerEntry} to the log, which makes all peers apply the timer's command.
  *
- * @param startedAt the index of the command that has started the timer
+ * @param name the name of the timer, which is unique among the group's pending timers
+ * @param startedAt the log index of the command that started the timer
  * @param clock the clock on which {@code deadlineMillis} is measured
- * @param command the serialized command that the timer applies
+ * @param command the serialized command that is applied when the timer fires
  */
 public record Timer(
     String name, LogIndex startedAt, Clock clock, long deadlineMillis, Bytes command) {
-  /** The two clocks of a {@link EntryTimestamp}. */
+  /**
+   * The clock on which a timer's deadline is measured. An {@link EntryTimestamp} contains a reading
+   * of both clocks.
+   */
   public enum Clock {
-    /** The group's elapsed time. The deadline is the stamp of the starting command plus a delay. */
+    /**
+     * The group's elapsed time (see {@link ElapsedClock}). The deadline is the entry timestamp of
+     * the command that started the timer, plus the timer's delay.
+     */
     ELAPSED,
     /** The leader's wall clock. The deadline is an instant, in milliseconds since 1970. */
     WALL
   }
 
-  /** Creates a timer with a deadline in the group's elapsed time. */
+  /** Creates a timer whose deadline is measured in the group's elapsed time. */
   public Timer(String name, LogIndex startedAt, long deadlineMillis, Bytes command) {
     this(name, startedAt, Clock.ELAPSED, deadlineMillis, command);
   }
 
   /**
-   * The first reading of the timer's clock at which a leader may fire the timer. A delay needs one
-   * more millisecond, because the stamp of the starting command was rounded down.
+   * Returns the earliest value of the timer's clock at which a leader may fire the timer. For a
+   * deadline in elapsed time, this value is one millisecond after the deadline, because the entry
+   * timestamp of the command that started the timer was rounded down.
    */
   public long dueAtMillis() {
     if (clock == Clock.WALL) {
@@ -39,7 +48,10 @@ public record Timer(
     return deadlineMillis + 1;
   }
 
-  /** The time from {@code now} until the deadline; negative if the deadline has passed. */
+  /**
+   * Returns the number of milliseconds from {@code now} until the deadline. The result is negative
+   * if the deadline has passed.
+   */
   public long remainingMillis(EntryTimestamp now) {
     return deadlineMillis - readClock(now);
   }
@@ -52,22 +64,32 @@ public record Timer(
     return clock == Clock.WALL ? now.wallMillis() : now.elapsedMillis();
   }
 
-  /** The entry that fires this timer. */
+  /** Returns the log entry that fires this timer. The entry contains the timer's command. */
   public LogEntry toLogEntry(Term term) {
     return new TimerEntry(name, startedAt).toLogEntry(term, command);
   }
 
-  /** The entry that fires this timer if its command is too large for an entry. */
+  /**
+   * Returns a log entry that fires this timer but omits its command, for a command that is too
+   * large for a log entry. Each peer then applies its own copy of the command.
+   */
   public LogEntry toLogEntryWithoutCommand(Term term) {
     return new TimerEntry(name, startedAt).toLogEntryWithoutCommand(term);
   }
 
-  /** The size that counts towards the limit of all timers, in bytes. */
+  /**
+   * Returns the size of the timer's name and serialized command, in bytes. This size counts toward
+   * the limit on the total size of a group's timers.
+   */
   int size() {
     return name.length() + command.size();
   }
 
-  /** Leaves out the command, because equal commands need not have equal bytes. */
+  /**
+   * Returns a hash of this timer, which is used to check that all peers have the same timers. The
+   * hash omits the command, because equal commands may be serialized to different bytes on
+   * different peers.
+   */
   long digest() {
     var start = 31L * name.hashCode() + startedAt.value();
     return (31 * start + 1 + clock.ordinal()) * (2 * deadlineMillis + 1);

@@ -8,13 +8,16 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * The log entry that fires a timer. Commands that the leader has not applied yet may cancel or
- * restart the timer, so the entry also names the start that it means.
+ * The content of the log entry that fires a timer. The log may already contain commands that the
+ * leader has not applied yet and that will cancel or restart the timer. The entry therefore
+ * identifies the timer both by its name and by {@code startedAt}, the log index of the command that
+ * started it.
  *
- * <p>Each peer has serialized the timer's command itself, and the copies can differ. For example,
- * {@code Set.of("a", "b")} has another order in each JVM, so a handler that iterates over that set
- * would make the replicas differ. The entry therefore contains the leader's copy, which all peers
- * apply.
+ * <p>Each peer serializes the timer's command itself when the timer starts, and these copies can
+ * differ. For example, {@code Set.of("a", "b")} can have a different order in each JVM, so a
+ * command handler that iterates over that set would make the replicas diverge. The entry therefore
+ * contains the leader's copy of the command, which all peers apply. The entry's payload has one of
+ * two formats:
  *
  * <pre>
  *   with a command     startedAt with the highest bit set (8 bytes), length of the name (4 bytes),
@@ -22,8 +25,9 @@ import java.util.Optional;
  *   without a command  startedAt (8 bytes), name
  * </pre>
  *
- * <p>The name is in UTF-16, which preserves every string. An entry has no command if version 0.3.0
- * wrote it, or if the command is too large for an entry. Each peer then applies its own copy.
+ * <p>The name is encoded in UTF-16, which can represent every Java string. An entry has no command
+ * if version 0.3.0 of this library wrote it, or if the command is too large for an entry. Each peer
+ * then applies its own copy of the command.
  */
 public record TimerEntry(String name, LogIndex startedAt) {
   private static final long HAS_COMMAND = Long.MIN_VALUE;
@@ -53,7 +57,10 @@ public record TimerEntry(String name, LogIndex startedAt) {
     return new TimerEntry(name, LogIndex.of(start & ~HAS_COMMAND));
   }
 
-  /** The serialized command in an entry of the kind {@code TIMER}, if the entry has one. */
+  /**
+   * Returns the serialized command in an entry of the kind {@code TIMER}, or empty if the entry was
+   * written without its command.
+   */
   public static Optional<Bytes> commandOf(LogEntry entry) {
     var bytes = entry.payload();
     var payload = bytes.buffer();

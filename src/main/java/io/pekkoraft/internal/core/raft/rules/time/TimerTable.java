@@ -15,9 +15,13 @@ import scala.math.Ordering;
 import scala.math.Ordering$;
 
 /**
- * The pending timers of a group, ordered by their clock and then by their deadline. Immutable: a
- * change takes logarithmic time, and shares the rest with the former table. So a snapshot captures
- * any number of timers at once, and a refused effect leaves no trace.
+ * The pending timers of a group's state machine, ordered first by the clock on which their deadline
+ * is measured and then by the deadline. The leader uses the table to find the timers that are due.
+ *
+ * <p>The table is immutable. A change takes logarithmic time and returns a new table that shares
+ * most of its structure with the old table. A snapshot can therefore capture any number of timers
+ * without copying them, and if the effect of a command is rejected, its timer changes can be
+ * discarded by keeping the old table.
  */
 public final class TimerTable implements Iterable<Timer> {
   private static final Comparator<Timer> FIRING_ORDER =
@@ -27,7 +31,8 @@ public final class TimerTable implements Iterable<Timer> {
           .thenComparing(Timer::name);
 
   /**
-   * A search key that lies after all timers with a delay, and before all timers with an instant.
+   * A search key that sorts after all timers whose deadline is in elapsed time, and before all
+   * timers whose deadline is a wall-clock instant.
    */
   private static final Timer BETWEEN_CLOCKS =
       new Timer("", LogIndex.ZERO, Timer.Clock.WALL, Long.MIN_VALUE, Bytes.EMPTY);
@@ -56,7 +61,10 @@ public final class TimerTable implements Iterable<Timer> {
     return Ordering$.MODULE$.comparatorToOrdering(comparator);
   }
 
-  /** Adds a timer, in place of a pending one of the same name. */
+  /**
+   * Returns a table that also contains {@code timer}, which replaces any pending timer of the same
+   * name.
+   */
   public TimerTable with(Timer timer) {
     var rest = without(timer.name());
     return new TimerTable(
@@ -66,7 +74,7 @@ public final class TimerTable implements Iterable<Timer> {
         rest.digest + timer.digest());
   }
 
-  /** Removes the timer of this name, if there is one. */
+  /** Returns a table without the timer of the given name, or this table if it has no such timer. */
   public TimerTable without(String name) {
     return named(name)
         .map(
@@ -84,12 +92,18 @@ public final class TimerTable implements Iterable<Timer> {
     return timer.isEmpty() ? Optional.empty() : Optional.of(timer.get());
   }
 
-  /** The timer that this entry fires; empty if it has fired, or was cancelled or restarted. */
+  /**
+   * Returns the pending timer that {@code entry} fires, or empty if that timer has already fired or
+   * has been canceled or restarted.
+   */
   public Optional<Timer> firedBy(TimerEntry entry) {
     return named(entry.name()).filter(timer -> timer.startedAt().equals(entry.startedAt()));
   }
 
-  /** The timer with the earliest deadline on this clock; empty if no timer uses the clock. */
+  /**
+   * Returns the timer with the earliest deadline on the given clock, or empty if no timer uses that
+   * clock.
+   */
   public Optional<Timer> first(Timer.Clock clock) {
     var timers = iteratorFromFirst(clock);
     return timers.hasNext()
@@ -98,8 +112,8 @@ public final class TimerTable implements Iterable<Timer> {
   }
 
   /**
-   * Returns the timers that are due. The timer whose deadline has passed longest ago comes first,
-   * so the timers of one clock cannot hold back those of the other.
+   * Returns the timers that are due at {@code now}. The most overdue timer comes first, regardless
+   * of its clock, so that the timers on one clock cannot starve the timers on the other clock.
    *
    * @param max the maximum number of timers to return
    */
@@ -111,7 +125,7 @@ public final class TimerTable implements Iterable<Timer> {
         .toList();
   }
 
-  /** The timers of one clock, in the order of their deadlines. */
+  /** Returns the timers that use the given clock, in the order of their deadlines. */
   private Stream<Timer> on(Timer.Clock clock) {
     Iterable<Timer> iterable = () -> iteratorFromFirst(clock);
     return StreamSupport.stream(iterable.spliterator(), false)
@@ -132,12 +146,16 @@ public final class TimerTable implements Iterable<Timer> {
     return byName.size();
   }
 
-  /** The size of all names and serialized commands. */
+  /** Returns the total size of the names and serialized commands of all timers, in bytes. */
   public long bytes() {
     return bytes;
   }
 
-  /** Equal on peers with the same timers, and 0 without any. It takes constant time. */
+  /**
+   * Returns a hash of all timers, which is used to check that the peers of a group have the same
+   * state. The hash is equal on peers that have the same timers, and is 0 for an empty table. This
+   * method takes constant time.
+   */
   public long digest() {
     return digest;
   }
