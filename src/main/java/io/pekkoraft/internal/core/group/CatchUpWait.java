@@ -20,8 +20,9 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Waits until a peer that was just started has caught up with its group: the peer knows a leader,
- * and has applied the log through the first commit index that a leader reported during the wait.
+ * Waits until a peer that was just started has caught up with its group, by polling the status of
+ * the group's peers. The peer has caught up when it knows a leader and has applied the log up to
+ * the first commit index that a leader reported during the wait.
  */
 public final class CatchUpWait {
   private final ActorSystem<?> system;
@@ -44,12 +45,13 @@ public final class CatchUpWait {
   }
 
   /**
-   * Starts polling the peers' statuses. The result fails with {@link OutcomeUnknown} after {@code
-   * pekko-raft.client.timeout}, or when the actor system terminates.
+   * Starts polling, and returns a stage that completes when the peer has caught up. The stage fails
+   * with {@link OutcomeUnknown} after {@code pekko-raft.client.timeout}, or when the actor system
+   * terminates.
    */
   public CompletionStage<Done> whenCaughtUp() {
     var terminationTasks = PeerRegistry.get(system).terminationTasks();
-    // Timers no longer fire once the actor system has terminated, so the wait must be failed then.
+    // Fail the wait when the actor system terminates, because timers no longer fire after that.
     Runnable failAtTermination =
         () -> fail("The actor system terminated before peer " + peer + " had caught up.");
     terminationTasks.add(failAtTermination);
@@ -59,6 +61,8 @@ public final class CatchUpWait {
   }
 
   /**
+   * Reads the status of the peers once, and either completes the wait or schedules the next poll.
+   *
    * @param knownTarget the index that the peer has to apply; empty until a leader has reported its
    *     commit index
    */

@@ -8,14 +8,17 @@ import java.util.function.LongBinaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The completed commands of an entity type, with a histogram of their latencies. Nodes add and
- * subtract these 24 counters, and send them as JSON; HdrHistogram would be a further dependency.
+ * Statistics of the completed commands of one entity type, with a histogram of their latencies.
+ * Here, a command is a write to the replicated journal; see {@link EntityTraffic}.
  *
- * @param failures the commands that have failed or timed out
- * @param totalNanos the sum of all latencies
- * @param buckets the number of commands in each of the {@link #BUCKETS} ranges of latency. The
- *     first range ends at 2^16 ns (66 µs), and each further range ends at twice its start. The last
- *     range also takes all longer latencies
+ * <p>The histogram consists of 24 plain counters, which nodes can add, subtract and send as JSON.
+ * HdrHistogram is not used because it would be an additional dependency.
+ *
+ * @param failures the number of commands that have failed or timed out
+ * @param totalNanos the sum of all latencies, in nanoseconds
+ * @param buckets the number of commands in each of the {@link #BUCKETS} latency ranges. The first
+ *     range ends at 2^16 ns (66 µs), and each further range ends at twice its start. The last range
+ *     also includes all longer latencies
  */
 public record CommandStatistics(long failures, long totalNanos, List<Long> buckets) {
   static final int BUCKETS = 24;
@@ -32,7 +35,7 @@ public record CommandStatistics(long failures, long totalNanos, List<Long> bucke
     return Math.min(BUCKETS - 1, Long.SIZE - Long.numberOfLeadingZeros(nanos >> FIRST_BOUND_LOG2));
   }
 
-  /** The number of commands, including the failures. */
+  /** Returns the number of commands, including the failed commands. */
   public long commands() {
     return buckets.stream().mapToLong(Long::longValue).sum();
   }
@@ -41,7 +44,11 @@ public record CommandStatistics(long failures, long totalNanos, List<Long> bucke
     return combine(other, Long::sum);
   }
 
-  /** The traffic after an earlier reading of the same counters; all of it if they were reset. */
+  /**
+   * Returns the statistics of the commands that have completed since {@code earlier}, which is an
+   * earlier reading of the same counters. If the counters were reset in between, returns these
+   * statistics unchanged.
+   */
   public CommandStatistics since(CommandStatistics earlier) {
     var difference = combine(earlier, (now, before) -> now - before);
     var wasReset = difference.failures < 0 || difference.buckets.stream().anyMatch(n -> n < 0);
@@ -58,10 +65,10 @@ public record CommandStatistics(long failures, long totalNanos, List<Long> bucke
   }
 
   /**
-   * Estimates a quantile of the latency by linear interpolation within its bucket.
+   * Estimates a quantile of the latency by linear interpolation within the bucket that contains it.
    *
-   * @param quantile from 0 to 1
-   * @return empty without commands
+   * @param quantile the quantile, from 0 to 1
+   * @return the estimated latency, or empty if no commands were counted
    */
   public Optional<Duration> quantile(double quantile) {
     var rank = quantile * commands();

@@ -7,12 +7,15 @@ import java.util.Optional;
 
 /**
  * Gives a backup read access to the committed snapshots of a running peer. The methods block, and
- * throw if the disk fails.
+ * throw an exception if the disk fails.
  */
 public interface CommittedSnapshots {
-  /** Verifies and describes the newest snapshot. Returns empty if the peer has no snapshot. */
+  /**
+   * Verifies the peer's newest snapshot and returns its metadata. Returns empty if the peer has no
+   * snapshot.
+   */
   Optional<SnapshotMeta> newest();
 
-  /** See {@link SnapshotStorage#read}. */
+  /** Opens a snapshot for reading; see {@link SnapshotStorage#read}. */
   SnapshotStorage.OpenSnapshot read(SnapshotId id);
 }

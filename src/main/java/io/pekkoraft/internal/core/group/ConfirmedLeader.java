@@ -10,20 +10,24 @@ import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Finds out how far the log of a group reaches, so that a backup can include all acknowledged
- * writes.
+ * Finds a group's leader and confirms that it has not been deposed. A backup uses the last log
+ * index of this leader to make sure that it includes all acknowledged writes.
  *
- * <p>It would not do to ask any peer that calls itself the leader. A deposed leader of term 4 may
- * end at index 90, while the leader of term 5 has committed index 100. So all peers are asked, and
- * a leader counts only if a quorum is still in its term. Its last index then includes all entries
- * that were committed before the question.
+ * <p>It is not enough to ask any peer that considers itself the leader. For example, the log of a
+ * deposed leader of term 4 may end at index 90, while the leader of term 5 has committed index 100.
+ * This class therefore requests the status of all peers, and accepts a leader only if a quorum is
+ * still in the leader's term. The leader's last index then includes all entries that were committed
+ * before the status was requested.
  */
 public final class ConfirmedLeader {
   static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   private ConfirmedLeader() {}
 
-  /** Completes with the status of that leader, or fails with a {@link SnapshotException}. */
+  /**
+   * Returns the status of the group's confirmed leader. The future fails with a {@link
+   * SnapshotException} if the group has no leader with a quorum in its term.
+   */
   public static CompletableFuture<RaftStatus> of(ActorSystem<?> system, String group) {
     var peers = new GroupPeers(system, group, PeerId.setOf());
     return peers.statuses(peers.all(), STATUS_TIMEOUT).thenApply(all -> among(all, group));

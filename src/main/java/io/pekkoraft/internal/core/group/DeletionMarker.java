@@ -11,35 +11,49 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The file in which a {@link GroupDeletion} records its progress, and afterwards the {@link
- * DeletedGroup}. The methods block, and throw an {@link UncheckedIOException} if the disk fails.
+ * The file in which a {@link GroupDeletion} records its progress on this node. While the deletion
+ * is unfinished, the file prevents the group's peers from starting. Afterwards the file remains,
+ * and provides the {@link DeletedGroup} to a new group with the same name.
+ *
+ * <p>The methods block, and throw an {@link UncheckedIOException} if the disk fails.
  */
 record DeletionMarker(String group, ChecksummedFile file) {
   private static final String BEGUN = "begun ";
   private static final String FINISHED = "finished ";
 
-  /** The file lies beside the group's snapshots. No name of a group has an at sign. */
+  /**
+   * Returns the deletion marker of a group. The file is named {@code <group>@deleted} and is stored
+   * in the snapshot directory, next to the group's snapshots. Its name cannot collide with a
+   * group's name, because group names never contain an at sign.
+   */
   static DeletionMarker of(String group, PeerSettings settings) {
     var path = Path.of(settings.snapshots().directory(), group + "@deleted").toAbsolutePath();
     return new DeletionMarker(group, new ChecksummedFile(path));
   }
 
   /**
-   * What the next group of the same name must know.
+   * The information about a deleted group that a new group with the same name needs.
    *
-   * @param id the group that other nodes may still run; {@link GroupId#NONE} if none can
-   * @param highestNumber the highest term or index that this node had of the group. It is 0 in a
-   *     file of version 0.3.0
+   * @param id the id of the deleted group, whose peers may still run on other nodes; {@link
+   *     GroupId#NONE} if no other node can run the group
+   * @param highestNumber the highest term or log index of the deleted group that was stored on this
+   *     node. It is 0 in a file that version 0.3.0 wrote
    */
   record DeletedGroup(GroupId id, long highestNumber) {}
 
-  /** Empty if no group of this name was deleted on this node. */
+  /**
+   * Returns the recorded information about the deleted group, or empty if no deletion of a group
+   * with this name was ever started on this node.
+   */
   Optional<DeletedGroup> deletedGroup() {
     return read().map(DeletionMarker::parse);
   }
 
   /**
-   * @throws IllegalStateException if a deletion has begun, so that only a part of the data is left
+   * Checks that no deletion of the group is unfinished on this node.
+   *
+   * @throws IllegalStateException if a deletion has started but not finished, so that part of the
+   *     group's data may be missing
    */
   void requireNoUnfinishedDeletion() {
     if (read().filter(text -> text.startsWith(BEGUN)).isPresent()) {
@@ -77,7 +91,8 @@ record DeletionMarker(String group, ChecksummedFile file) {
 
   private Optional<String> read() {
     try {
-      // A peer reports an unusable directory when it first needs a snapshot.
+      // Treat an inaccessible directory like a missing file. A peer reports such a directory when
+      // it first needs a snapshot.
       return Files.exists(file.path()) ? file.read() : Optional.empty();
     } catch (ChecksummedFile.Damaged e) {
       throw new UncheckedIOException(

@@ -14,16 +14,20 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Counts the writes to the replicated journal, by entity type. The node that sends a write counts
- * it, so failures and latencies are those that the application sees, and the sum over all nodes
- * counts each write once. Thread-safe.
+ * Counts the writes to the replicated journal, by entity type. A write is counted on the node that
+ * sends it. The failures and latencies are therefore those that the application sees, and the sum
+ * over all nodes counts each write once. This class is thread-safe.
  */
 public final class EntityTraffic implements Extension {
   private static final ExtensionKey<EntityTraffic> ID =
       new ExtensionKey<>(
           system -> new EntityTraffic(type -> MetricsExtension.ofEntityType(system, type)));
 
-  /** An application may build persistence ids in a way that gives each of them its own type. */
+  /**
+   * The maximum number of entity types that are counted separately. Further types are counted
+   * together as {@code (other)}. The limit is needed because an application may build its
+   * persistence ids in such a way that each id has its own type.
+   */
   static final int MAX_TYPES = 100;
 
   private static final String OTHER_TYPES = "(other)";
@@ -41,7 +45,9 @@ public final class EntityTraffic implements Extension {
   }
 
   /**
-   * @param type the name of an entity type; empty for persistence ids that have none
+   * Returns the counters of an entity type, and creates them if necessary.
+   *
+   * @param type the name of the entity type; empty for persistence ids that have no type
    */
   public Counters of(String type) {
     var name = type.isEmpty() ? NO_TYPE : type;
@@ -53,14 +59,14 @@ public final class EntityTraffic implements Extension {
             admitted -> new Counters(metrics.apply(admitted)));
   }
 
-  /** The traffic since the start of the actor system, by type. */
+  /** Returns the statistics of each entity type since the start of the actor system. */
   public SortedMap<String, CommandStatistics> snapshot() {
     var snapshot = new TreeMap<String, CommandStatistics>();
     types.forEach((type, counters) -> snapshot.put(type, counters.snapshot()));
     return snapshot;
   }
 
-  /** The counters of one type. Counting takes no lock. */
+  /** The counters of one entity type. They are updated without locking. */
   public static final class Counters {
     private final RaftMetrics.EntityType metrics;
     private final LongAdder failures = new LongAdder();
@@ -73,6 +79,8 @@ public final class EntityTraffic implements Extension {
     }
 
     /**
+     * Counts a write that has just succeeded or failed.
+     *
      * @param startNanos the value of {@link System#nanoTime} when the write was sent
      */
     public void completed(long startNanos, boolean hasFailed) {

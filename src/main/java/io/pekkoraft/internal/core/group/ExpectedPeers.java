@@ -12,7 +12,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * The peers that should run in this actor system, including those that have failed. Thread-safe.
+ * Tracks the peers that should be running in this actor system, and the last failure of each.
+ * Diagnostics use this information to report a peer that has failed and therefore cannot report on
+ * itself. This class is thread-safe.
  */
 final class ExpectedPeers implements Extension {
   private static final ExtensionKey<ExpectedPeers> ID = new ExtensionKey<>(ExpectedPeers::new);
@@ -36,7 +38,9 @@ final class ExpectedPeers implements Extension {
     return ID.apply(system);
   }
 
-  /** Records that the peer should run here, until {@link #remove} is called. */
+  /**
+   * Records that the peer should be running in this actor system, until {@link #remove} is called.
+   */
   void add(PeerKey peer) {
     peers.putIfAbsent(peer, Optional.empty());
   }
@@ -52,7 +56,8 @@ final class ExpectedPeers implements Extension {
   /**
    * Records the failure of a peer.
    *
-   * @param retention how long from now the failure is reported even if the peer runs again
+   * @param retention how long from now the failure is still reported even if the peer is running
+   *     again
    */
   void recordFailure(PeerKey peer, String reason, Duration retention) {
     var failure = new Failure(reason, clock.nanoTime() + retention.toNanos());
@@ -60,8 +65,8 @@ final class ExpectedPeers implements Extension {
   }
 
   /**
-   * The reason for the peer's last failure; empty if the peer has not failed, or if it is running
-   * again and the failure's retention has passed.
+   * Returns the reason for the peer's last failure. Returns empty if the peer has not failed, or if
+   * it is running again and the retention time of the failure has passed.
    */
   Optional<String> failureOf(PeerKey peer, boolean isRunning) {
     return peers

@@ -24,13 +24,17 @@ import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Asks peers for their {@link Explanation}s, and adds what a peer can't say itself: that it has
- * failed, or does not answer. The results never fail.
+ * Collects the {@link Explanation}s of peers for diagnostics. An explanation contains a peer's
+ * status and its current problems. This class adds the problems that a peer cannot report itself:
+ * that it has failed, or that it does not respond. The returned stages never fail.
  */
 public final class ExplanationCollector {
   private ExplanationCollector() {}
 
-  /** The names of the groups that have a peer which runs here, or should. */
+  /**
+   * Returns the names of the groups that have a peer that is running, or should be running, in this
+   * actor system.
+   */
   public static SortedSet<String> localGroups(ActorSystem<?> system) {
     var groups = new TreeSet<String>();
     if (PeerRegistry.isUsed(system)) {
@@ -46,8 +50,9 @@ public final class ExplanationCollector {
   }
 
   /**
-   * Asks the peers that run here, or should, sorted by group and peer. It needs neither the network
-   * nor a thread that the application could keep busy.
+   * Returns the explanations of all peers that are running, or should be running, in this actor
+   * system, sorted by group and peer. This method depends neither on the network nor on a thread
+   * that the application could block.
    */
   public static CompletionStage<List<Explanation>> ofLocalPeers(
       ActorSystem<?> system, Duration timeout) {
@@ -67,7 +72,7 @@ public final class ExplanationCollector {
                     system, ref, Explain::new, timeout, RaftDispatchers.timers(system)));
   }
 
-  /** Asks peers of a group, on any node. */
+  /** Returns the explanations of the given peers of a group. The peers may run on any node. */
   public static CompletionStage<List<Explanation>> of(
       ActorSystem<?> system, String group, Collection<PeerId> peers, Duration timeout) {
     var registry = PeerRegistry.get(system);
@@ -84,7 +89,10 @@ public final class ExplanationCollector {
   }
 
   /**
-   * @param request empty if the peer can't be reached
+   * Builds the explanation of a peer from its reply. Adds a problem if the peer has failed on this
+   * node, or otherwise if it does not respond.
+   *
+   * @param request the pending reply of the peer; empty if the peer cannot be reached
    */
   private static CompletableFuture<Explanation> complete(
       ActorSystem<?> system,
@@ -117,7 +125,10 @@ public final class ExplanationCollector {
         .map(reason -> Problem.of(Kind.PEER_FAILED, "has failed: " + reason));
   }
 
-  /** Whether this node reaches a quorum of the group of a peer. */
+  /**
+   * Returns true if this node can reach a quorum of the voters in the configuration that {@code
+   * status} reports.
+   */
   public static boolean reachesQuorum(ActorSystem<?> system, RaftStatus status) {
     var configuration = status.configuration().configuration();
     return configuration.isQuorum(

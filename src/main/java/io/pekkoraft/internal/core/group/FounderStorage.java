@@ -6,15 +6,21 @@ import java.io.IOException;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The journal and the snapshots of a node that is not running, to which a restore adds the peers of
- * its new groups. {@link OfflineNode} writes real files, and the simulator has its own
- * implementation. The methods block.
+ * The journal and the snapshot storage of a node that is not running. Restoring a backup creates
+ * new Raft groups, and uses this interface to store their founding members (their initial peers) on
+ * the node.
+ *
+ * <p>{@link OfflineNode} writes real files, and the simulator has its own implementation. The
+ * methods block.
  */
 public interface FounderStorage extends AutoCloseable {
-  /** An actor system with the library's serializers. */
+  /** Returns an actor system that has the library's serializers. */
   ActorSystem<?> system();
 
-  /** Durably adds a peer whose log begins with a snapshot; see {@link NewGroup#fromSnapshot}. */
+  /**
+   * Durably stores a founding member of a new group, whose log starts with a snapshot; see {@link
+   * NewGroup#fromSnapshot}.
+   */
   void addFounder(NewGroup group, PeerId peer, LogPosition position, NewGroup.Content content)
       throws IOException;
 

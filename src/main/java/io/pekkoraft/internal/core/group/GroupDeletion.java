@@ -24,13 +24,17 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Deletes all data that this node has of a plain group.
+ * Deletes all data of a plain group from this node. A plain group is a Raft group whose peers the
+ * application spawns itself with {@code RaftGroup}.
  *
- * <p>Erasing the peers one by one is not enough. After a crash, two of three would continue the old
- * group. And a new founder would take a node that still runs the old group as proof that it has
- * lost its own disk, and would never found a group again. So a {@link DeletionMarker} keeps peers
- * from starting until all is erased, and then tells new founders which group to disregard, and
- * above which term and index the next group must begin.
+ * <p>Erasing the peers one by one is not enough, for two reasons. First, after a crash during the
+ * deletion, two remaining peers out of three would continue the old group. Second, a founding
+ * member of a new group with the same name might contact a node that still runs the old group. The
+ * member would conclude that it had lost its own disk, and would never bootstrap a group again.
+ *
+ * <p>The deletion therefore first writes a {@link DeletionMarker}, which prevents peers from
+ * starting until all data is erased. Afterwards, the marker provides new founding members with the
+ * id of the group to ignore, and with the term and index above which the new group must start.
  */
 public final class GroupDeletion {
   private final ActorSystem<?> system;
@@ -41,7 +45,10 @@ public final class GroupDeletion {
   private final Executor blocking;
 
   /**
-   * @throws IllegalArgumentException if no plain group may have the name
+   * Prepares the deletion of the group to which {@code peers} belong.
+   *
+   * @throws IllegalArgumentException if the group's name is invalid or reserved, or belongs to a
+   *     group that {@code ClusterRaft} manages
    */
   public GroupDeletion(GroupPeers peers, PeerSettings settings) {
     PeerFactory.requireDeletable(peers.system(), peers.group());
@@ -53,7 +60,10 @@ public final class GroupDeletion {
     this.blocking = RaftDispatchers.blocking(system);
   }
 
-  /** Fails with {@link ChangeRefused}. May be repeated. */
+  /**
+   * Runs the deletion. The returned stage fails with {@link ChangeRefused} if the deletion cannot
+   * start or does not finish. It is safe to repeat a deletion.
+   */
   public CompletionStage<Done> run() {
     var registry = PeerRegistry.get(system);
     try {
@@ -74,11 +84,15 @@ public final class GroupDeletion {
             RaftDispatchers.clients(system));
   }
 
-  /** Includes peers that were removed from the group long ago. Blocks. */
+  /**
+   * Returns the peers whose data must be erased on this node, including peers that were removed
+   * from the group long ago. This method blocks.
+   */
   private Set<PeerId> localPeers() {
     var peers = new TreeSet<>(namedPeers);
     peers.addAll(PeerStorage.peersWithSnapshots(group, settings));
-    // Several nodes may keep their journals in one database.
+    // Exclude the peers of other nodes, because several nodes may keep their journals in one shared
+    // database.
     RaftNode.find(system).ifPresent(node -> peers.removeIf(peer -> isElsewhere(peer, node)));
     peers.addAll(PeerStorage.peersInEmbeddedJournal(system, group, settings));
     return peers;
@@ -95,13 +109,19 @@ public final class GroupDeletion {
         .thenApplyAsync(erased -> finish(), blocking);
   }
 
-  /** Empty also if the journal can't be replayed, which must not prevent its deletion. */
+  /**
+   * Reads the state that is stored in a peer's journal. The result is empty if the journal cannot
+   * be replayed, because that must not prevent its deletion.
+   */
   private CompletionStage<Optional<Recovered>> journalOf(PeerId peer) {
     return PeerStorage.edit(system, group, peer, settings, recovered -> List.of())
         .handle((recovered, failure) -> Optional.ofNullable(recovered));
   }
 
-  /** A repeated deletion keeps what the first one has found. */
+  /**
+   * Returns the information to record in the deletion marker. It includes what an earlier attempt
+   * has recorded, because that attempt may already have erased some journals.
+   */
   private DeletedGroup toRemember(List<Optional<Recovered>> journals) {
     var earlier = marker.deletedGroup().orElse(new DeletedGroup(GroupId.NONE, 0));
     var readable = journals.stream().flatMap(Optional::stream).toList();
@@ -124,7 +144,10 @@ public final class GroupDeletion {
         .orElse(earlier);
   }
 
-  /** Whether all founders have their data here, and this actor system has no connections. */
+  /**
+   * Returns true if the group ran entirely within this JVM: all its founding members have their
+   * data here, and this actor system has no connections to other nodes.
+   */
   private boolean isOfOneJvm(PeerIdentity identity, List<PeerIdentity> local) {
     var founders = identity.initialConfiguration();
     var localIncarnations = local.stream().map(PeerIdentity::incarnation).toList();

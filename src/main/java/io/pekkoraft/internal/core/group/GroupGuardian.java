@@ -92,9 +92,11 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   }
 
   /**
+   * Returns the behavior of a guardian that spawns the given peers when it starts.
+   *
    * @param localPeers the peers to run in this actor system
-   * @param founders the initial configuration of the group; {@link Configuration#NONE} if the local
-   *     peers join an existing group
+   * @param founders the initial configuration of the group, which lists its founding members;
+   *     {@link Configuration#NONE} if the local peers join an existing group
    */
   public static Behavior<Message> create(
       String group,

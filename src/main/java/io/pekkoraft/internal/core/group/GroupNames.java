@@ -9,8 +9,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Keeps a plain group and a machine group from having the same name in one actor system. They would
- * get each other's requests, and the placement could delete the plain group's data. Thread-safe.
+ * Reserves group names, so that a plain group and a machine group cannot have the same name in one
+ * actor system. The application spawns the peers of a plain group itself with {@code RaftGroup},
+ * whereas the library places a machine group on cluster nodes ({@code ClusterRaft}).
+ *
+ * <p>If two such groups had the same name, they would receive each other's requests, and the
+ * placement of machine groups could delete the plain group's data. This class is thread-safe.
  */
 public final class GroupNames implements Extension {
   private static final ExtensionKey<GroupNames> ID = new ExtensionKey<>(GroupNames::new);
@@ -32,6 +36,8 @@ public final class GroupNames implements Extension {
   }
 
   /**
+   * Reserves a name for a plain group.
+   *
    * @throws IllegalArgumentException if a machine group has the name
    */
   public void takeForPlainGroup(String name) {
@@ -45,16 +51,18 @@ public final class GroupNames implements Extension {
   }
 
   /**
-   * Takes a name whose data in this node's journal, if there is any, is that of a machine group.
+   * Reserves a name for a machine group without checking for existing data. The caller must know
+   * that any data under this name in the node's journal belongs to a machine group. Returns false
+   * if a plain group has the name.
    */
   public boolean takeWithData(String name) {
     return owners.computeIfAbsent(name, free -> Owner.PLACEMENT) == Owner.PLACEMENT;
   }
 
   /**
-   * Takes a name for a machine group. May block.
+   * Reserves a name for a machine group. This method may block.
    *
-   * @return false if a plain group has the name, or has left data under it on this node
+   * @return false if a plain group has the name, or has left data under the name on this node
    */
   public boolean takeForMachineGroup(String name) {
     return owners.containsKey(name) ? isOfMachineGroup(name) : !hasData(name) && takeWithData(name);

@@ -31,13 +31,15 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to individual peers of a group, on any node.
+ * Sends requests to individual peers of a Raft group. The peers may run in this actor system or on
+ * other nodes.
  *
- * @param named the peers that the application has named; the group may have other peers too
- * @param whyClosed why the group must get no requests now, as sentences. It then seems to have no
- *     peers, so requests wait as they do for an election
- * @param repliesDirectly whether a reply is passed on by the thread that receives it, instead of by
- *     the dispatcher of the application's callbacks
+ * @param named the peers that the application has specified. The group may have other peers too
+ * @param whyClosed supplies the reason, in full sentences, why the group must not receive requests
+ *     at the moment, or empty if it may. While there is a reason, {@link #all} returns no peers, so
+ *     requests wait as they do during an election
+ * @param repliesDirectly true if a reply is passed on by the thread that receives it; false if it
+ *     is passed on by the dispatcher for the application's callbacks
  */
 public record GroupPeers(
     ActorSystem<?> system,
@@ -47,7 +49,10 @@ public record GroupPeers(
     boolean repliesDirectly)
     implements PeerTransport {
 
-  /** The peers for a caller whose callbacks may block. */
+  /**
+   * Creates an instance for a caller whose callbacks may block. Replies are passed on by the
+   * dispatcher for the application's callbacks.
+   */
   public GroupPeers(
       ActorSystem<?> system,
       String group,
@@ -56,20 +61,24 @@ public record GroupPeers(
     this(system, group, named, whyClosed, false);
   }
 
-  /** The peers of a group that is never closed. */
+  /** Creates an instance for a group that may receive requests at any time. */
   public GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> named) {
     this(system, group, named, Optional::empty);
   }
 
   /**
-   * The same peers for an actor, which only puts each reply into its mailbox. Its replies then
-   * arrive even while the application blocks all threads of its callbacks.
+   * Returns a variant of this instance for an actor whose callback only puts each reply into its
+   * mailbox. Replies are passed on by the thread that receives them, so they arrive even while the
+   * application blocks all threads of the callback dispatcher.
    */
   public PeerTransport forActor() {
     return new GroupPeers(system, group, named, whyClosed, true);
   }
 
-  /** The named peers, and all other peers of the group that this actor system knows of. */
+  /**
+   * Returns the peers that the application has specified, and all other peers of the group that are
+   * known to this actor system. The list is empty while {@code whyClosed} supplies a reason.
+   */
   public List<PeerId> all() {
     if (whyClosed.get().isPresent()) {
       return List.of();
@@ -79,7 +88,9 @@ public record GroupPeers(
     return List.copyOf(all);
   }
 
-  /** The statuses of those of the peers that answer in time. */
+  /**
+   * Requests the status of each peer, and returns the statuses that arrive within {@code timeout}.
+   */
   CompletableFuture<List<RaftStatus>> statuses(List<PeerId> peers, Duration timeout) {
     return CompletionStages.all(peers.stream().map(peer -> status(peer, timeout)).toList())
         .thenApply(replies -> replies.stream().flatMap(Optional::stream).toList());
@@ -139,8 +150,8 @@ public record GroupPeers(
   }
 
   /**
-   * The reply of a peer, or an {@link OutcomeUnknown} error if waiting for the reply has failed,
-   * for example with a timeout.
+   * Returns the reply of a peer, or an {@link OutcomeUnknown} error if waiting for the reply has
+   * failed, for example with a timeout.
    */
   <A> StatusReply<A> replyOrError(
       PeerId peer, @Nullable StatusReply<A> reply, @Nullable Throwable failure) {
@@ -191,8 +202,8 @@ public record GroupPeers(
   }
 
   /**
-   * The status of a peer; empty if the peer is not reachable or does not reply within {@code
-   * timeout}.
+   * Requests the status of a peer. The result is empty if the peer is not reachable or does not
+   * reply within {@code timeout}.
    */
   public CompletionStage<Optional<RaftStatus>> status(PeerId peer, Duration timeout) {
     return PeerRegistry.get(system)
@@ -202,8 +213,9 @@ public record GroupPeers(
   }
 
   /**
-   * The details of a peer in this actor system, with the last {@code entryCount} entries of its
-   * log; empty if the peer does not run here or does not reply within {@code timeout}.
+   * Requests the details of a peer in this actor system, including the last {@code entryCount}
+   * entries of its log. The result is empty if the peer does not run in this actor system or does
+   * not reply within {@code timeout}.
    */
   public static CompletionStage<Optional<PeerDetails>> inspect(
       ActorSystem<?> system, String group, PeerId peer, int entryCount, Duration timeout) {
@@ -218,8 +230,9 @@ public record GroupPeers(
   }
 
   /**
-   * The status of the leader. If several peers claim to lead, the one with the newest term has
-   * deposed the others.
+   * Returns the status of the leader, or empty if no peer reports that it is the leader. If several
+   * peers report this, the peer with the highest term is returned, because it has deposed the
+   * others.
    */
   public static Optional<RaftStatus> leaderAmong(Collection<RaftStatus> statuses) {
     return statuses.stream()

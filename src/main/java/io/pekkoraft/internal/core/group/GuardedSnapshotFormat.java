@@ -15,15 +15,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Wraps an application's snapshot format. Each call goes through {@link ApplicationCode}, which
- * turns a failure of the application's code into an {@link ApplicationFailure}.
+ * Wraps the snapshot format of an application's state machine, so that a peer can tell a failure of
+ * the application's code from a failure of the library or the disk. Each call goes through {@link
+ * ApplicationCode}, which turns a failure of the application's code into an {@link
+ * ApplicationFailure}.
  */
 record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements SnapshotFormat<State> {
   /**
-   * Returns the snapshot format of a state machine. The format is tested now with the empty state,
-   * because otherwise a fault would show only at the first snapshot, which may be much later.
+   * Returns the wrapped snapshot format of a state machine, after testing that the format can write
+   * the empty state and read it back. Without this test, a faulty format would be noticed only at
+   * the first snapshot, which may be taken much later.
    *
-   * @throws IllegalArgumentException if the empty state does not survive serialization
+   * @throws IllegalArgumentException if the empty state cannot be restored from a snapshot
    */
   static <S> GuardedSnapshotFormat<S> of(ActorSystem<?> system, StateMachine<S> machine) {
     var serialization = SerializationExtension.get(system);
@@ -43,9 +46,9 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
   }
 
   /**
-   * Calls the application's format. An {@link IOException} or {@link SnapshotException} is rethrown
-   * unwrapped: the streams throw these exceptions when the disk fails, which is not a failure of
-   * the application.
+   * Calls a method of the application's format. An {@link IOException} or {@link SnapshotException}
+   * is rethrown unwrapped, because the snapshot streams throw these exceptions when the disk fails,
+   * which is not a failure of the application.
    */
   private static <T> T call(ApplicationCode.Call<T> code) throws IOException {
     try {

@@ -15,17 +15,25 @@ import org.apache.pekko.actor.typed.Extension;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that the peers' Pekko Persistence journal is configured safely for Raft: its replay filter
- * must fail on events of two writers, and its circuit breaker should not refuse writes for long.
+ * Checks, before a peer starts, that the Pekko Persistence journal in which the peer stores its
+ * term, vote and log is configured safely for Raft.
+ *
+ * <p>Two of Pekko's defaults are unsuitable. The replay filter must fail when it finds events from
+ * two writers, because a peer that silently skips events could forget a vote. In addition, the
+ * circuit breaker should not reject writes for long, because the peers cannot store anything while
+ * the breaker is open. The first problem causes an exception, and the second a warning.
  */
 final class JournalConfigCheck implements Extension {
   private static final ExtensionKey<JournalConfigCheck> ID =
       new ExtensionKey<>(system -> new JournalConfigCheck(system.settings().config()));
 
-  /** The longest acceptable time for which an open circuit breaker may refuse all writes. */
+  /** The longest acceptable time for which an open circuit breaker may reject all writes. */
   private static final Duration MAX_RESET_TIMEOUT = Duration.ofSeconds(1);
 
-  /** A circuit breaker with at least this number of allowed failures never opens in practice. */
+  /**
+   * The value of {@code circuit-breaker.max-failures} at or above which a circuit breaker never
+   * opens in practice.
+   */
   private static final int EFFECTIVELY_UNLIMITED_FAILURES = 1_000_000;
 
   private final Config config;
@@ -37,9 +45,12 @@ final class JournalConfigCheck implements Extension {
   }
 
   /**
-   * Checks each journal plugin once, and logs a warning about an unsuitable circuit breaker.
+   * Checks the configuration of the journal plugin that {@code settings} selects. Logs a warning,
+   * once for each plugin, if the plugin's circuit breaker is unsuitable.
    *
-   * @throws IllegalArgumentException unless the plugin's {@code replay-filter.mode} is {@code fail}
+   * @throws IllegalArgumentException if the plugin's {@code replay-filter.mode} is not {@code
+   *     fail}, or if the plugin is this library's replicated journal, which itself depends on the
+   *     peers' journal
    */
   static void requireSafeConfig(ActorSystem<?> system, PeerSettings settings) {
     var check = ID.apply(system);
@@ -50,8 +61,12 @@ final class JournalConfigCheck implements Extension {
   }
 
   /**
-   * Applications that keep only snapshots or durable states use {@code inmem} in production, so the
-   * peers must not follow it. But the author of a test may expect that they do.
+   * Warns once that the peers write to disk although the application's default journal is an
+   * in-memory journal.
+   *
+   * <p>The peers must not adopt such a default, because applications that keep only snapshots or
+   * durable states use {@code inmem} in production. The author of a test, however, may expect the
+   * peers to stay in memory too.
    */
   private void warnIfDefaultJournalIsInMemory() {
     var journal = config.getString("pekko.persistence.journal.plugin");
@@ -70,7 +85,8 @@ final class JournalConfigCheck implements Extension {
   }
 
   private void requireSafeConfig(String pluginId) {
-    // The test kit's journal has no writer in another process, and no outages.
+    // Skip a plugin that has already been checked. Also skip the test kit's journal, because it has
+    // no outages and no other process can write to it.
     if (checkedPluginIds.contains(pluginId) || pluginId.equals(DataDirectory.TEST_KIT_JOURNAL)) {
       return;
     }
@@ -92,9 +108,10 @@ final class JournalConfigCheck implements Extension {
   }
 
   /**
-   * When two writers have written with the same persistence id, Pekko's default mode drops events
-   * of the older writer and only logs a warning. The dropped events may include a vote, so the peer
-   * could vote twice in one term.
+   * Throws an exception unless the plugin's replay filter is in {@code fail} mode. When two writers
+   * have written with the same persistence id, Pekko's default mode drops events of the older
+   * writer and only logs a warning. The dropped events may include a vote, so the peer could vote
+   * twice in one term.
    */
   private static void requireFailingReplayFilter(String pluginId, Config plugin) {
     var mode = plugin.getString("replay-filter.mode");

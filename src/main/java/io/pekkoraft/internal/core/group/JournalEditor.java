@@ -16,11 +16,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Reads and changes the journal of a peer that is not running, on behalf of an operator. */
+/**
+ * Reads the journal of a peer that is not running, and appends events to it. The journal holds the
+ * peer's term, vote and Raft log. Operations such as restoring a backup, or recovering a group that
+ * has lost its quorum, use this class to prepare the state with which the peer will start.
+ */
 public final class JournalEditor {
   /**
-   * An edit that gives up entries skips this many terms. The peer may not know all terms of its
-   * group, and no new entry may get the index and the term of a lost one (§5.3).
+   * The number of terms by which a caller advances the peer's term when an edit abandons log
+   * entries. The peer may not know the highest term that its group has reached, and a new entry
+   * must never have the same index and term as a lost entry (§5.3).
    */
   public static final long SKIPPED_TERMS = 1_000_000;
 
@@ -29,10 +34,13 @@ public final class JournalEditor {
   private JournalEditor() {}
 
   /**
-   * Appends events in one write, after which the peer counts as complete.
+   * Replays a peer's journal, passes the recovered state to {@code edit}, and appends the resulting
+   * events in a single write. The same write marks the peer as complete, which means that the peer
+   * is no longer suspected of having lost data and may vote.
    *
-   * @param edit returns the events, or none to change nothing; may block
-   * @return the state before the edit, when the events are durable
+   * @param edit returns the events to append, or an empty list to leave the journal unchanged. The
+   *     function may block
+   * @return a future that completes with the state before the edit, once the events are durable
    */
   public static CompletableFuture<Recovered> edit(
       ActorSystem<?> system,

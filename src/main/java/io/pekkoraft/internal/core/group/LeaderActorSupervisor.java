@@ -31,47 +31,70 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The parent of a leader's actor. It runs that actor during each {@link LeadershipPeriod} of a peer
- * of one group in this actor system, whoever has spawned the peer. It starts an actor only when the
- * previous one has terminated, and restarts a failed one after a backoff. It reports the failures
- * to the peer, which gives up its leadership if they continue.
+ * Supervises a <em>leader's actor</em>: an actor of the application that runs on a node only while
+ * a peer on that node leads a given group. The public {@code LeaderActor} class creates one
+ * supervisor for each such actor.
+ *
+ * <p>The supervisor runs the actor as its child during each {@link LeadershipPeriod} of any of the
+ * group's peers in this actor system, regardless of who spawned the peer. It starts a new child
+ * only after the previous child has terminated, and restarts a failed child after a backoff. It
+ * also reports each failure to the leading peer, which tries to transfer its leadership if the
+ * failures continue.
  */
 public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   /**
-   * The time for which an actor must run until its earlier failures no longer count. An actor that
-   * cannot reach its database often fails only after a timeout of 10 or 30 seconds.
+   * How long the leader's actor must run before its earlier failures no longer count. The time is
+   * long because an actor that cannot reach its database often fails only after a timeout of 10 or
+   * 30 seconds.
    */
   private static final Duration RECOVERY_TIME = Duration.ofMinutes(1);
 
   private final TimerScheduler<Object> timers;
   private final Spec spec;
 
-  /** Those that have not ended. There can be several if several peers run in this actor system. */
+  /**
+   * The leadership periods that are not known to have ended. There can be more than one if several
+   * peers of the group run in this actor system.
+   */
   private final List<LeadershipPeriod> leaderships = new ArrayList<>();
 
-  /** The one with the newest term, for which the actor should run. */
+  /**
+   * The leadership period for which the leader's actor should run, which is the period with the
+   * newest term. Empty if no local peer leads.
+   */
   private Optional<LeadershipPeriod> current = Optional.empty();
 
-  /** The actor, from its start until it has terminated. */
+  /** The leader's actor, from the time it is spawned until its termination has been signaled. */
   private Optional<ActorRef<?>> child = Optional.empty();
 
-  /** Whether the actor has yet to be started, or restarted, for the {@link #current} leadership. */
+  /**
+   * True if the leader's actor is to be started, or restarted, as soon as there is a {@link
+   * #current} leadership period and the previous child has terminated.
+   */
   private boolean isStartDue;
 
-  /** The peers that have been told of a failure, and not yet of a recovery. */
+  /**
+   * The peers to which this supervisor has reported a failure of the leader's actor, but not yet a
+   * recovery.
+   */
   private final Set<ActorRef<RaftMessage>> peersWithFailures = new LinkedHashSet<>();
 
   private int consecutiveFailures;
   private long startedAtNanos;
   private Term startedIn = Term.ZERO;
 
-  /** See {@link LeaderActorFailed#lastSuccess}. */
+  /**
+   * The latest term in which the leader's actor ran for at least {@link #RECOVERY_TIME} or
+   * completed its work. The value is reported in {@link LeaderActorFailed#lastSuccess}.
+   */
   private Term lastSuccess = Term.ZERO;
 
   /**
-   * What to run.
+   * Describes the leader's actor that a supervisor runs.
    *
    * @param name the name of the leader's actor
+   * @param behavior creates the actor's behavior for the term in which the local peer leads
+   * @param backoff determines the delay before a failed actor is restarted
    * @param whenStopped called when the supervisor and its child have stopped
    */
   public record Spec(
@@ -82,11 +105,17 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
       Runnable whenStopped) {}
 
   public enum Message {
-    /** Stops the actor for good. */
+    /** Stops the supervisor and the leader's actor permanently. */
     STOP,
-    /** The backoff has ended. */
+    /**
+     * A timer message: the backoff after a failure has elapsed, so the leader's actor can be
+     * restarted.
+     */
     RESTART,
-    /** The actor has run for the recovery time. */
+    /**
+     * A timer message: the leader's actor has run for so long that its earlier failures no longer
+     * count.
+     */
     RECOVERED
   }
 
@@ -97,8 +126,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
     super(context);
     this.timers = timers;
     this.spec = spec;
-    // Unlike the typed event stream, the classic one has subscribed when the call returns. So a
-    // peer is either ready when it is asked, or publishes its event later.
+    // Subscribe through the classic event stream, because there, unlike in the typed API, the
+    // subscription is in effect when the call returns. No leader can then be missed: a peer is
+    // either ready when it is asked below, or publishes LeaderReady later.
     var events = context.getSystem().classicSystem().eventStream();
     events.subscribe(Adapter.toClassic(context.getSelf()), LeaderReady.class);
     askLocalPeers();
@@ -149,7 +179,8 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> onLeadershipEnded(LeadershipEnded ended) {
-    // Older ones have ended too, although their leaders have not noticed it yet.
+    // Also remove the periods of older terms. They are over too, even if their leaders have not
+    // noticed yet.
     leaderships.removeIf(other -> !other.term().isNewerThan(ended.leadership().term()));
     return followNewestLeadership();
   }
@@ -176,7 +207,8 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   private Behavior<Object> startIfDue() {
     if (isStartDue && child.isEmpty() && current.isPresent()) {
       var term = current.get().term();
-      // The function runs in the child, so that its exception is a failure of the child.
+      // Call the application's function inside the child, so that an exception from the function
+      // counts as a failure of the child.
       ActorRef<?> spawned = getContext().spawn(Behaviors.setup(it -> behavior(term)), spec.name());
       getContext().watch(spawned);
       child = Optional.of(spawned);
@@ -190,12 +222,17 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
     return this;
   }
 
-  @SuppressWarnings("unchecked") // The supervisor sends its child no messages.
+  // The cast is safe because the supervisor sends no messages to its child.
+  @SuppressWarnings("unchecked")
   private Behavior<Object> behavior(Term term) {
     return (Behavior<Object>) spec.behavior().apply(term);
   }
 
-  /** An actor that has stopped itself without a failure is done for this leadership. */
+  /**
+   * Handles the termination of the leader's actor. A failed actor is restarted after a backoff. An
+   * actor that stopped itself without failing has completed its work, and is not started again in
+   * the same leadership period.
+   */
   private Behavior<Object> onChildTerminated(Terminated terminated) {
     child = Optional.empty();
     timers.cancel(Message.RECOVERED);

@@ -37,12 +37,14 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Routes requests to the leader of a group. If the leader is known, a request is sent to it
- * directly. If the leader is unknown, or the direct attempt fails, {@link RequestRetrier} takes
- * over the request.
+ * Routes the requests of a {@code RaftGroup} to the group's leader. If the leader is known, a
+ * request is sent to it directly, on the caller's thread and without locking. If the leader is
+ * unknown, or the direct attempt fails, a {@link RequestRetrier} takes over the request, searches
+ * for the leader and retries.
  *
- * <p>A lock protects {@code RequestRetrier}. Messages are sent and futures completed after the lock
- * is released, because serialization takes time and callbacks may block.
+ * <p>This class is thread-safe. The {@code RequestRetrier} is not, so the router's lock protects
+ * it. Messages are sent and futures are completed after the lock is released, because serialization
+ * takes time and callbacks may block.
  */
 public final class LeaderRouter {
   private final GroupPeers peers;
@@ -57,8 +59,8 @@ public final class LeaderRouter {
   private List<Runnable> toComplete = new ArrayList<>();
 
   /**
-   * Runs when the actor system has terminated. Only calls {@link #update}, which then fails the
-   * pending requests.
+   * The task that runs when the actor system has terminated. The task only has to call {@link
+   * #update}, which detects the termination and fails the pending requests.
    */
   private final Runnable terminationTask = () -> update(() -> {});
 
@@ -67,12 +69,13 @@ public final class LeaderRouter {
   private volatile Optional<PeerId> leader = Optional.empty();
 
   /**
-   * The end of the start timeout, by {@link PeerRegistry#nanoTime}. Until the first leader is
-   * known, the time left until this deadline is added to each request's timeout.
+   * The time at which the start timeout expires, measured by {@link PeerRegistry#nanoTime}. The
+   * start timeout gives a group that has just started extra time to elect a leader: until the first
+   * leader is known, the time left until this deadline is added to each request's timeout.
    */
   private final long startDeadlineNanos;
 
-  /** Whether a leader has been known at any time. */
+  /** True if this router has known a leader at any time since it was created. */
   private volatile boolean hasKnownLeader;
 
   public LeaderRouter(GroupPeers peers, PeerSettings settings) {
@@ -80,8 +83,10 @@ public final class LeaderRouter {
   }
 
   /**
-   * @param startTimeout how long from now requests wait for the first leader, in addition to their
-   *     own timeouts
+   * Creates a router that gives the group extra time to elect its first leader.
+   *
+   * @param startTimeout how long, counted from now, requests may wait for the first leader in
+   *     addition to their own timeouts
    */
   public LeaderRouter(GroupPeers peers, PeerSettings settings, Duration startTimeout) {
     this.peers = peers;
@@ -102,7 +107,8 @@ public final class LeaderRouter {
   }
 
   /**
-   * Changes the state of the requests under the lock, then sends messages and completes futures.
+   * Runs {@code change} while holding the lock. After releasing the lock, sends the messages and
+   * completes the futures that the change has queued.
    */
   private void update(Runnable change) {
     List<Runnable> messages;
@@ -121,8 +127,8 @@ public final class LeaderRouter {
     }
     messages.forEach(Runnable::run);
     for (var i = 1; i < results.size(); i++) {
-      // Only the first future is completed on this thread, because its callbacks may wait for
-      // another of these futures.
+      // Complete only the first future on this thread and hand the others to the dispatcher,
+      // because a callback of one future may block while it waits for another of these futures.
       clientDispatcher().execute(results.get(i));
     }
     results.stream().findFirst().ifPresent(Runnable::run);
@@ -165,18 +171,18 @@ public final class LeaderRouter {
         });
   }
 
-  /** Sends a request to the leader, and retries it as {@code retry} allows. */
+  /** Sends a request to the leader, and retries it as far as the {@code retry} policy allows. */
   public <R> CompletionStage<R> ask(
       Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
     return ask(Target.LEADER, retry, request, settings.timeout());
   }
 
   /**
-   * Like {@link #ask(Retry, Function)}, but passes the result to a callback without switching
-   * threads.
+   * Sends a request like {@link #ask(Retry, Function)}, but passes the result to a callback, which
+   * avoids a thread switch.
    *
-   * @param callback called once, with the result or the failure. It must not block, because it may
-   *     run on the leader's thread
+   * @param callback called once, with the result or the failure. The callback must not block,
+   *     because it may run on the leader's thread
    */
   public <R> void askWithCallback(
       Retry retry,
@@ -186,8 +192,8 @@ public final class LeaderRouter {
   }
 
   /**
-   * Sends a request that may take longer than {@code client.timeout}, and does not repeat it when
-   * its outcome is unknown.
+   * Sends a request to the leader with its own timeout, for operations that may take longer than
+   * {@code client.timeout}. The request is not retried if its outcome is unknown.
    */
   public <R> CompletionStage<R> askWithTimeout(
       Duration timeout, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
@@ -195,7 +201,8 @@ public final class LeaderRouter {
   }
 
   /**
-   * Sends a read-only request to one peer after another, a local one first, until one answers it.
+   * Sends a read-only request to one peer after another until a peer answers it. A peer in this
+   * actor system is tried first.
    */
   public <R> CompletionStage<R> askAnyPeer(Function<ActorRef<StatusReply<R>>, Request<R>> request) {
     return ask(Target.ANY_PEER, Retry.UNTIL_DEADLINE, request, settings.timeout());
@@ -235,12 +242,18 @@ public final class LeaderRouter {
     }
   }
 
-  /** The leader; empty while it is unknown. */
+  /**
+   * Returns the peer that this router believes to be the leader, or empty if the leader is unknown.
+   */
   public Optional<PeerId> leader() {
     return leader;
   }
 
-  /** A timeout, extended by the rest of the start timeout until the first leader is known. */
+  /**
+   * Returns {@code timeout} plus the remainder of the start timeout, which is the extra time that
+   * the group has to elect its first leader. Once a leader has been known, returns {@code timeout}
+   * unchanged.
+   */
   public Duration withStartTime(Duration timeout) {
     return hasKnownLeader ? timeout : timeout.plus(startTimeLeft());
   }
@@ -254,10 +267,10 @@ public final class LeaderRouter {
   }
 
   /**
-   * Sends a request to a peer. The reply, a timeout or an exception from sending is passed to
+   * Sends a request to a peer, and passes the reply, a timeout or an exception from sending to
    * {@code onReply}.
    *
-   * @return false if the peer can't be reached; {@code onReply} is then not called
+   * @return false if the peer cannot be reached, in which case {@code onReply} is not called
    */
   private <R> boolean trySend(
       PeerId to,
@@ -273,7 +286,10 @@ public final class LeaderRouter {
     }
   }
 
-  /** One request of a caller. Passes the result or the failure to the caller's callback. */
+  /**
+   * One request of a caller, across all attempts to send it. Passes the final result or failure to
+   * the caller's callback.
+   */
   private final class Call<R> implements PendingRequest.Callback<R> {
     private final Target target;
     private final Retry retry;
@@ -299,7 +315,10 @@ public final class LeaderRouter {
       return new PendingRequest<>(request, target, retry, deadline.nanos(), this);
     }
 
-    /** Makes the first attempt without the lock; false if the peer can't be reached. */
+    /**
+     * Makes the first attempt to send the request, without acquiring the router's lock. Returns
+     * false if the peer cannot be reached or the actor system has terminated.
+     */
     private boolean trySend(PeerId to, Executor executor) {
       return !registry.hasTerminated()
           && LeaderRouter.this.trySend(
@@ -310,7 +329,10 @@ public final class LeaderRouter {
       var status = peers.replyOrError(from, reply, failure);
       if (status.isSuccess()) {
         callback.accept(status.getValue(), null);
-      } else { // Switch threads, so that the leader's thread never waits for the lock.
+        // Hand the failed request to the retrier on another thread, because this code may run on
+        // the
+        // leader's thread, which must not wait for the router's lock.
+      } else {
         clientDispatcher().execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
       }
     }
@@ -358,7 +380,11 @@ public final class LeaderRouter {
     }
   }
 
-  /** Defers sending each request until the lock is released. */
+  /**
+   * The transport that the {@link RequestRetrier} uses. The retrier runs under the router's lock,
+   * so this transport only queues each request, and {@link #update} sends it after releasing the
+   * lock.
+   */
   private final class DeferredTransport implements PeerTransport {
     @Override
     public Optional<String> whyUnreachable(PeerId peer) {

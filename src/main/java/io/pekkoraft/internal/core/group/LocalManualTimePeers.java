@@ -13,7 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** Tells one peer which others of its group run and lead in the same actor system. */
+/**
+ * Reports to one peer which other peers of its group are running, and which are leading, in the
+ * same actor system.
+ *
+ * <p>This class is used only in tests that advance the clock with Pekko's {@code ManualTime}. After
+ * a jump of the clock, a healthy peer appears to have been silent for a long time. The information
+ * from this class lets a peer distinguish that from a real failure; see {@link ManualTimePeers}.
+ */
 final class LocalManualTimePeers implements ManualTimePeers {
   private static final ExtensionKey<Leaders> LEADERS =
       new ExtensionKey<>(system -> new Leaders(ConcurrentHashMap.newKeySet()));
@@ -22,7 +29,10 @@ final class LocalManualTimePeers implements ManualTimePeers {
   private final PeerKey self;
   private final Set<PeerKey> leaders;
 
-  /** The peers that lead, or that led when they stopped. Each peer changes only its own element. */
+  /**
+   * The peers of this actor system that are leaders, or that were leaders when they stopped. Each
+   * peer adds and removes only its own key.
+   */
   private record Leaders(Set<PeerKey> peers) implements Extension {}
 
   private LocalManualTimePeers(ActorSystem<?> system, PeerKey self) {
@@ -32,14 +42,20 @@ final class LocalManualTimePeers implements ManualTimePeers {
     leaders.remove(self);
   }
 
-  /** Call it when the peer starts. Empty if the actor system runs in real time. */
+  /**
+   * Creates the instance for a peer that is starting, and clears any record that the peer led
+   * before a restart. Returns empty if the actor system runs in real time.
+   */
   static Optional<LocalManualTimePeers> of(ActorSystem<?> system, String group, PeerId id) {
     return SystemClock.of(system).isManual()
         ? Optional.of(new LocalManualTimePeers(system, new PeerKey(group, id)))
         : Optional.empty();
   }
 
-  /** Receives each event of this peer, on the peer's thread. */
+  /**
+   * Records whether this peer leads. Called on the peer's thread for each event that the peer
+   * publishes.
+   */
   void onEvent(RaftEvent event) {
     if (event instanceof RaftEvent.RoleChanged changed) {
       if (changed.role() == RaftStatus.Role.LEADER) {

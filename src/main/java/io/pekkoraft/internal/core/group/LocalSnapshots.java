@@ -23,11 +23,13 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Gets a backup the snapshot of a group from a peer in this actor system. Thread-safe.
+ * Provides a backup with an up-to-date snapshot of a group, taken by a peer in this actor system.
+ * This class is thread-safe.
  *
- * <p>The peer's latest snapshot may be hours old, and the peer may be a follower that is behind. So
- * the backup first learns a <em>barrier</em> from the {@link ConfirmedLeader}, say index 100. A
- * peer that has applied index 100 then takes a new snapshot, and the backup reads that file.
+ * <p>The peer's latest snapshot may be hours old, and the peer may be a follower that lags behind.
+ * The backup therefore first asks {@link ConfirmedLeader} for a <em>barrier</em>, which is a log
+ * index that covers all writes acknowledged so far. If the barrier is index 100, for example, a
+ * local peer that has applied index 100 takes a new snapshot, and the backup reads that file.
  */
 public final class LocalSnapshots {
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
@@ -36,9 +38,10 @@ public final class LocalSnapshots {
   private final SnapshotDirectories directories;
 
   /**
-   * A snapshot that stays readable until its content is closed.
+   * A snapshot that was taken for a backup. The snapshot stays readable until {@code content} is
+   * closed.
    *
-   * @param isLocal whether all voters run in this actor system
+   * @param isLocal true if all voters of the group run in this actor system
    */
   public record Taken(
       SnapshotMeta meta,
@@ -51,7 +54,10 @@ public final class LocalSnapshots {
     this.directories = SnapshotDirectories.get(system);
   }
 
-  /** The groups with a peer in this actor system, even if that peer has failed. */
+  /**
+   * Returns the names of the groups that have a peer in this actor system, even if that peer has
+   * failed.
+   */
   public SortedSet<String> groups() {
     return Stream.of(PeerRegistry.get(system).running(), ExpectedPeers.get(system).all())
         .flatMap(Set::stream)
@@ -60,8 +66,9 @@ public final class LocalSnapshots {
   }
 
   /**
-   * Takes a snapshot that includes the entry at {@code barrier}. The result fails if no peer on
-   * this node can do so now.
+   * Has a local peer take a snapshot that includes the entry at {@code barrier}. The returned
+   * future fails if no peer on this node can do so now, for example because no local peer has
+   * applied that entry yet.
    */
   public CompletableFuture<Taken> take(String group, LogIndex barrier) {
     var peers = new GroupPeers(system, group, PeerId.setOf());
@@ -85,7 +92,8 @@ public final class LocalSnapshots {
   }
 
   /**
-   * Opens the newest snapshot, because that may have replaced the requested one already. Blocks.
+   * Opens the peer's newest snapshot rather than the snapshot that was just requested, because a
+   * newer snapshot may already have replaced the requested one. This method blocks.
    */
   private Taken open(String group, RaftStatus peer, LogIndex barrier, List<PeerId> localPeers) {
     var snapshots = directories.of(group, peer.id());
@@ -117,9 +125,9 @@ public final class LocalSnapshots {
   }
 
   /**
-   * Reads a part of a snapshot that {@link #take} has taken. Blocks.
+   * Reads a range of bytes from a snapshot that {@link #take} has returned. This method blocks.
    *
-   * @throws SnapshotException if a later snapshot has replaced it
+   * @throws SnapshotException if a later snapshot has replaced the snapshot {@code id}
    */
   public Bytes read(String group, PeerId peer, SnapshotId id, long offset, int maxBytes) {
     try (var file = directories.of(group, peer).read(id)) {

@@ -14,9 +14,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Notifies listeners of each message that a peer of this actor system sends, and of each batch of
- * entries that a leader applies. The peers call the listeners directly, so a listener must be
- * thread-safe and must not block.
+ * Lets tools such as the dashboard observe the peers of this actor system. A registered listener is
+ * notified of each message that a peer sends, and of each batch of entries that a leader applies. A
+ * listener can also isolate a peer to simulate a network partition.
+ *
+ * <p>The peers call the listeners directly, so a listener must be thread-safe and must not block.
  */
 public final class MessageListeners implements Extension {
   private static final ExtensionKey<MessageListeners> ID =
@@ -25,16 +27,22 @@ public final class MessageListeners implements Extension {
   private volatile List<Listener> listeners = List.of();
 
   public interface Listener {
-    /** A peer of this actor system has sent a message, which may still be lost. */
+    /**
+     * Called when a peer of this actor system sends a message. The message may still be lost or
+     * dropped.
+     */
     default void sent(String group, PeerId from, PeerId to, PeerMessage message) {}
 
     /**
-     * A leader has applied a batch of entries, {@code nanos} nanoseconds after it began to
-     * replicate the batch.
+     * Called when a leader has applied a batch of entries, {@code nanos} nanoseconds after it began
+     * to replicate the batch.
      */
     default void applied(String group, PeerId leader, int entries, long nanos) {}
 
-    /** Whether the messages to and from a peer are dropped, as in a network partition. */
+    /**
+     * Returns true if the messages to and from {@code peer} must be dropped, to simulate a network
+     * partition.
+     */
     default boolean isolates(PeerKey peer) {
       return false;
     }
@@ -46,7 +54,7 @@ public final class MessageListeners implements Extension {
     return ID.apply(system);
   }
 
-  /** Adds a listener, unless it is already there. */
+  /** Adds a listener, unless it is already registered. */
   public synchronized void add(Listener listener) {
     if (!listeners.contains(listener)) {
       var updated = new ArrayList<>(listeners);
@@ -55,7 +63,10 @@ public final class MessageListeners implements Extension {
     }
   }
 
-  /** Removes a listener. Calls that are in progress still complete. */
+  /**
+   * Removes a listener. A peer that is notifying the listeners at the same moment may still call
+   * it.
+   */
   public synchronized void remove(Listener listener) {
     listeners = listeners.stream().filter(other -> !other.equals(listener)).toList();
   }
@@ -64,7 +75,10 @@ public final class MessageListeners implements Extension {
     return listeners.stream().anyMatch(listener -> listener.isolates(peer));
   }
 
-  /** Wraps the network of {@code self}, so that the listeners see each message that it sends. */
+  /**
+   * Wraps the network of the peer {@code self}, so that the listeners see each message that the
+   * peer sends, and so that messages to or from an isolated peer are dropped.
+   */
   PeerNetwork observeNetwork(String group, PeerId self, PeerNetwork network) {
     return network.filtered(
         (to, message) -> {
@@ -76,7 +90,10 @@ public final class MessageListeners implements Extension {
         });
   }
 
-  /** Wraps the metrics of {@code self}, so that the listeners see each applied batch. */
+  /**
+   * Wraps the metrics of the peer {@code self}, so that the listeners see each batch of entries
+   * that the peer applies as the leader.
+   */
   RaftMetrics observeMetrics(String group, PeerId self, RaftMetrics metrics) {
     return new ObservedMetrics(
         metrics,
@@ -87,7 +104,10 @@ public final class MessageListeners implements Extension {
         });
   }
 
-  /** Forwards all calls to {@code metrics}, and {@code applied} also to {@code appliedListener}. */
+  /**
+   * Forwards all measurements to {@code metrics}, and additionally passes calls of {@code applied}
+   * to {@code appliedListener}.
+   */
   record ObservedMetrics(RaftMetrics metrics, AppliedListener appliedListener)
       implements RaftMetrics {
     interface AppliedListener {

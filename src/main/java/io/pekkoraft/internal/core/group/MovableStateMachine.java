@@ -6,16 +6,21 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.raft.persistence.OnDiskStateMachine;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** A state machine whose data on disk can leave its node, or pass to a recovered group. */
+/**
+ * A state machine that keeps data on disk, and whose data the library can delete or reassign. The
+ * data is deleted when the peer is moved off its node, and is reassigned when the group is replaced
+ * by a new group after losing its quorum. The state machine of the event store's groups extends
+ * this class.
+ */
 public abstract class MovableStateMachine<S> extends StateMachine<S> implements OnDiskStateMachine {
-  /** Durably deletes the data of a peer that has stopped, if there is any. Blocks. */
+  /** Durably deletes the data of a stopped peer, if there is any. This method blocks. */
   public abstract void erase(ActorSystem<?> system, String group, PeerId peer);
 
   /**
-   * Durably hands the stored data over to a new group, even if it is newer than the applied
-   * entries. Blocks.
+   * Durably assigns the stored data to a new group, even if the data is newer than the entries that
+   * the peer has applied. This method blocks.
    *
-   * @return the first state of that group
+   * @return the initial state of the new group
    */
   public abstract S reassignTo(GroupId group);
 }

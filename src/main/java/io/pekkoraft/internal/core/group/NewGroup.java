@@ -29,33 +29,44 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * A group that is founded from existing data: by a restore, or after a quorum is lost permanently.
- * It has a new id, so no peer of the former group takes part in it. A founder belongs to it as soon
- * as its journal has the event of {@link #fromSnapshot} or {@link #fromLog}.
+ * Describes a Raft group that is bootstrapped from existing data, either by restoring a backup or
+ * after the former group has permanently lost its quorum. Creates the snapshot and the journal
+ * events with which the founding members start.
  *
- * @param former see {@link PeerIdentity#formerGroup}
+ * <p>The group has a new id, so no peer of the former group can take part in it. A founding member
+ * belongs to the new group as soon as its journal contains the events from {@link #fromSnapshot} or
+ * {@link #fromLog}.
+ *
+ * @param founders the initial configuration of the new group
+ * @param former the id of the group that the new group replaces; see {@link
+ *     PeerIdentity#formerGroup}
  */
 public record NewGroup(String name, GroupId id, Configuration founders, GroupId former) {
 
-  /** The content of a snapshot. */
+  /** Writes the content of the new group's first snapshot. */
   public interface Content {
     void writeTo(SnapshotOutputStream out) throws IOException;
   }
 
-  /** A group whose only founder has survived the former group, and keeps its incarnation. */
+  /**
+   * Returns a new group whose only founding member is {@code peer}, a survivor of the former group.
+   * The peer keeps its incarnation, which is the id of its life on one disk.
+   */
   public static NewGroup ofSurvivor(String name, GroupId id, PeerId peer, PeerIdentity before) {
     return new NewGroup(
         name, id, PeerIdentity.forced(peer, before, id).initialConfiguration(), before.group());
   }
 
-  /** Never {@link GroupId#NONE}. */
+  /** Returns a random group id, which is never {@link GroupId#NONE}. */
   public static GroupId randomId() {
-    var random = UUID.randomUUID(); // Unlike other secure generators, the simulator seeds this one.
+    // Use UUID, because the simulator can seed its generator, unlike other secure generators.
+    var random = UUID.randomUUID();
     return GroupId.of((random.getMostSignificantBits() ^ random.getLeastSignificantBits()) | 1);
   }
 
-  /** The content of a snapshot with this state, and without sessions. */
-  @SuppressWarnings("unchecked") // The format gets only a state of its own machine.
+  /** Returns the content of a snapshot that holds {@code state} and no client sessions. */
+  // The cast is safe because the format receives only a state of its own state machine.
+  @SuppressWarnings("unchecked")
   public static <S> Content contentOf(ActorSystem<?> system, StateMachine<S> machine, S state) {
     var format =
         (SnapshotFormat<Object>) machine.snapshotFormat(SerializationExtension.get(system));
@@ -70,8 +81,11 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
   }
 
   /**
-   * Writes a snapshot that replaces the founder's log, so that peers which are added later get this
-   * snapshot. Blocks.
+   * Writes a snapshot that replaces the log of a founding member, so that peers that are added
+   * later receive this snapshot. This method blocks.
+   *
+   * @return the event that puts the snapshot into effect, which the caller must append to the
+   *     member's journal
    */
   public PeerEvent.Compacted fromSnapshot(
       PeerId founder, SnapshotStorage snapshots, LogPosition position, Content content)
@@ -87,8 +101,10 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
   }
 
   /**
-   * Keeps the survivor's snapshot and log, for a caller that lacks the state machine to apply them.
-   * The survivor applies them at its next start, and continues at {@code newStart}.
+   * Returns the journal events that move a surviving peer into the new group while keeping its
+   * snapshot and log. This method is for callers that do not have the state machine, and therefore
+   * cannot apply the log and write a snapshot. The survivor applies the log itself at its next
+   * start, and then continues at the index {@code newStart}.
    */
   public List<PeerEvent> fromLog(PeerId survivor, LogIndex newStart) {
     return List.of(
@@ -96,8 +112,9 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
   }
 
   /**
-   * The events that make a peer the only voter of a new group, which continues with the state in
-   * the peer's journal. An empty journal gives the empty state.
+   * Returns the journal events that make {@code peer} the only voter of a new group, which
+   * continues from the state in the peer's journal. If the journal is empty, the group starts with
+   * the empty state.
    */
   public static List<PeerEvent> continuing(
       ActorSystem<?> system, String name, GroupId id, PeerId peer, Recovered journal) {

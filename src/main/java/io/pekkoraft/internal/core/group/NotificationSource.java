@@ -35,10 +35,13 @@ import org.apache.pekko.stream.stage.AsyncCallback;
 import org.apache.pekko.stream.stage.GraphStageLogic;
 
 /**
- * The stream of a subscription. Each materialization has a {@link SubscriberActor}, which fetches
- * the next page when the stream has demand and has emitted the previous page. The values are
- * deserialized one notification at a time, on the stream's thread. The materialized value is the
- * index after which the subscription counts.
+ * The Pekko Streams source of a subscription to a group's notifications. A notification contains
+ * the values that the state machine published while it applied one command.
+ *
+ * <p>Each materialization starts a {@link SubscriberActor}, which fetches the next page of
+ * notifications when the stream has demand and has emitted the previous page. The values are
+ * deserialized one notification at a time, on the stream's thread. The materialized value completes
+ * when the subscription is open. It holds the log index after which notifications are delivered.
  */
 public final class NotificationSource<T>
     extends AbstractGraphStageWithMaterializedValue<
@@ -51,7 +54,10 @@ public final class NotificationSource<T>
   private final Supplier<SubscriptionStart> start;
 
   /**
-   * @param start called for each materialization
+   * Creates the source.
+   *
+   * @param start supplies the starting point of the subscription. It is called once for each
+   *     materialization
    */
   public NotificationSource(
       GroupPeers peers, PeerSettings settings, Class<T> type, Supplier<SubscriptionStart> start) {
@@ -70,7 +76,9 @@ public final class NotificationSource<T>
   public Pair<GraphStageLogic, CompletionStage<LogIndex>> createLogicAndMaterializedValuePair(
       Attributes attributes) {
     var logic = new Logic();
-    // Not in preStart, which runs later: a command must find the subscription when run() returns.
+    // Subscribe here rather than in preStart, which runs later. The subscription must be registered
+    // when run() returns, so that a command that is proposed afterwards waits until the
+    // subscription is open.
     logic.subscribe(start.get());
     return Pair.create(logic, logic.opened.copy());
   }
@@ -144,7 +152,8 @@ public final class NotificationSource<T>
       actor.ifPresent(subscriber -> subscriber.tell(Message.CANCEL));
     }
 
-    // The actor calls these methods on its own thread.
+    // The SubscriberActor calls the following methods on its own thread, not on the stream's
+    // thread.
 
     @Override
     public void opened(LogIndex after) {

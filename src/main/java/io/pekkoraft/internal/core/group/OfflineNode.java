@@ -20,7 +20,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.LoggerFactory;
 
-/** Writes to the data directory of a node that is not running. The methods block. */
+/**
+ * Writes to the journal and the snapshots in the data directory of a node that is not running, for
+ * example to restore a backup or to recover a group that has lost its quorum. An instance runs a
+ * small actor system of its own until it is closed. All methods block.
+ */
 public final class OfflineNode implements FounderStorage {
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
@@ -28,7 +32,10 @@ public final class OfflineNode implements FounderStorage {
   private final ActorSystem<Void> system;
   private final PeerSettings settings;
 
-  /** Uses none of the application's settings, so that it starts nothing of the application. */
+  /**
+   * Starts an actor system for the given data directory. The actor system ignores the application's
+   * configuration, so that none of the application's components are started.
+   */
   public OfflineNode(Path directory) {
     var config =
         ConfigFactory.parseMap(
@@ -43,7 +50,8 @@ public final class OfflineNode implements FounderStorage {
                     "off"))
             .withFallback(ConfigFactory.defaultReferenceUnresolved())
             .resolve();
-    // SLF4J prints warnings if the actor system's threads log while it initializes.
+    // Initialize SLF4J first, because it prints warnings if the actor system's threads log during
+    // its initialization.
     LoggerFactory.getILoggerFactory();
     this.directory = directory;
     this.system = ActorSystem.create(Behaviors.empty(), "offline-node", config);
@@ -65,7 +73,8 @@ public final class OfflineNode implements FounderStorage {
   }
 
   /**
-   * Appends events to a peer's journal, after which the peer counts as complete.
+   * Appends events to a peer's journal, and marks the peer as complete, which means that it is no
+   * longer suspected of having lost data.
    *
    * @throws UncheckedIOException if the write fails, or is not confirmed in time
    */

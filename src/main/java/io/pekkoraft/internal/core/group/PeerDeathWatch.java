@@ -13,16 +13,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Notifies actors when a peer, or the process of its node, has certainly stopped. */
+/**
+ * Notifies a watching peer when another peer, or the process of that peer's node, has certainly
+ * stopped. A node that is merely slow or unreachable is not reported. Followers use these
+ * notifications to start an election as soon as their leader has crashed, instead of waiting for
+ * the election timeout.
+ */
 public final class PeerDeathWatch {
   private final ConcurrentMap<PeerKey, Set<Watch>> watches = new ConcurrentHashMap<>();
   private final PeerRegistry registry;
 
   /**
-   * A request to notify {@code watcher} when {@code peer} no longer runs with {@code uid}.
+   * A request to notify {@code watcher} when the instance of {@code peer} that {@code uid}
+   * identifies has stopped.
    *
-   * @param uid the uid of the peer's actor if the peer is local, otherwise that of its node
-   * @param isLocal whether the peer runs in this actor system
+   * @param uid the uid of the peer's actor if the peer is local, otherwise the uid of the peer's
+   *     node
+   * @param isLocal true if the peer runs in this actor system
    */
   private record Watch(
       PeerKey peer, long uid, boolean isLocal, ActorRef<? super PeerDown> watcher) {}
@@ -31,7 +38,10 @@ public final class PeerDeathWatch {
     this.registry = registry;
   }
 
-  /** Tells a peer whether the other peers of its group, or their nodes, are running. */
+  /**
+   * Creates the failure detector through which one peer of {@code group} watches the other peers of
+   * that group, or their nodes.
+   */
   PeerFailureDetector failureDetectorOf(String group) {
     return new GroupFailureDetector(group);
   }
@@ -44,7 +54,7 @@ public final class PeerDeathWatch {
           all.add(watch);
           return all;
         });
-    check(watch); // Check after adding, so that a concurrent change is not missed.
+    check(watch); // Check after adding the watch, so that a concurrent stop is not missed.
   }
 
   private void remove(Watch watch) {
@@ -56,12 +66,15 @@ public final class PeerDeathWatch {
         });
   }
 
-  /** Checks all watches after a change that may concern any peer. */
+  /**
+   * Checks all watches. Called after a change in the state of the nodes, which may concern any
+   * peer.
+   */
   void checkAll() {
     watches.keySet().forEach(this::checkWatchesOf);
   }
 
-  /** Checks the watches of one peer after it has started or stopped. */
+  /** Checks the watches on one peer. Called after that peer has started or stopped. */
   void checkWatchesOf(PeerKey peer) {
     watches.getOrDefault(peer, Set.of()).forEach(this::check);
   }
@@ -71,7 +84,8 @@ public final class PeerDeathWatch {
   }
 
   /**
-   * The notification for a watch; empty while the watched peer may still run with the watched uid.
+   * Returns the notification to send for a watch, or empty if the watched peer may still be running
+   * with the watched uid.
    */
   private Optional<PeerDown> downNotification(Watch watch) {
     var peerKey = watch.peer();

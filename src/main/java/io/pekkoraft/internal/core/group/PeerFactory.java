@@ -37,14 +37,20 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.SerializationExtension;
 
-/** Creates peers, together with everything they need from the actor system. */
+/**
+ * Creates the actor behavior of a peer, which is one member of a Raft group. The factory validates
+ * the group's name and the settings, and connects the peer to the services of its actor system: the
+ * network, the clock, the journal, the snapshot files and the metrics. Overloads for tests accept
+ * replacements for these services.
+ */
 public final class PeerFactory {
   private static final int MAX_GROUP_NAME_LENGTH = 128;
   public static final NameRule GROUP_NAME = new NameRule("A group name", MAX_GROUP_NAME_LENGTH);
 
   /**
-   * Creates the seeds for the peers' random number generators. The seeds differ even between nodes
-   * that start at the same moment, so that the ids of groups and incarnations are unique.
+   * Generates the seeds for the peers' random number generators. The seeds differ even between
+   * nodes that start at the same moment. This matters because the peers generate group ids and
+   * incarnations (the id of a peer's life on one disk), which must be unique.
    */
   private static final SecureRandom SEEDS = new SecureRandom();
 
@@ -137,7 +143,9 @@ public final class PeerFactory {
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).deathWatch().failureDetectorOf(group),
             MemoryBudget.get(system),
-            // The writer of an event group refuses by itself, because reads need its bookkeeping.
+            // When the node is closed for writes, only the leader of a machine group rejects all
+            // commands. In an event group, the writer actor rejects client writes itself, because
+            // reads depend on the bookkeeping entries that it must still be able to propose.
             isMachineGroup ? gate::refusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(
@@ -153,7 +161,14 @@ public final class PeerFactory {
             .orElseGet(() -> PeerStorage.journalLoss(system, settings)));
   }
 
-  /** A peer that is no founder may join the deleted group again, if other nodes continue it. */
+  /**
+   * Returns the earlier group of this name that was deleted on this node, or empty if there is no
+   * such group. Also returns empty for a peer that is not a founding member, because such a peer
+   * may rejoin the deleted group if other nodes still run it.
+   *
+   * @throws IllegalStateException if a deletion of the group was started on this node but has not
+   *     finished
+   */
   private static Optional<DeletedGroup> deletedGroup(
       String group, Configuration founders, PeerSettings settings) {
     GROUP_NAME.require(group);
@@ -163,11 +178,13 @@ public final class PeerFactory {
   }
 
   /**
-   * Creates a peer with its own network, clock and random numbers, for simulations.
+   * Creates a peer that uses the network, the clock and the random numbers of the given
+   * environment, for simulations.
    *
    * @param founders the initial configuration of the group; {@link Configuration#NONE} for a peer
    *     that joins an existing group
-   * @param journalLoss see {@link PeerPersistence#factory}
+   * @param journalLoss identifies the last loss of acknowledged writes that the journal has
+   *     detected; see {@link PeerPersistence#factory}
    */
   public static Behavior<RaftMessage> create(
       String group,
@@ -207,7 +224,10 @@ public final class PeerFactory {
     return create(system, group, id, founders, machine, settings, environment, persistence);
   }
 
-  /** Creates a peer with its own environment and its own journal, for tests with probes. */
+  /**
+   * Creates a peer that uses the given environment and the given persistence, for tests in which
+   * test probes play the other peers.
+   */
   public static Behavior<RaftMessage> create(
       ActorSystem<?> system,
       String group,
@@ -248,7 +268,8 @@ public final class PeerFactory {
       DeletionMarker.of(group, settings).requireNoUnfinishedDeletion();
     }
     MetricsExtension.initialize(system);
-    GuardedSnapshotFormat.of(system, machine); // Throws if the empty state does not survive.
+    // Throws if the empty state cannot be restored from a snapshot.
+    GuardedSnapshotFormat.of(system, machine);
     if (PeerStorage.usesEmbeddedJournal(settings)) {
       WalExtension.open(system);
     }
@@ -277,7 +298,15 @@ public final class PeerFactory {
         });
   }
 
-  /** Also takes the name, so that no machine group gets it meanwhile. */
+  /**
+   * Checks that {@code group} is a valid name for a plain group (a group whose peers the
+   * application spawns itself), so that the group may be deleted. Also reserves the name, so that
+   * it cannot be given in the meantime to a machine group (a group that {@code ClusterRaft} places
+   * on the nodes).
+   *
+   * @throws IllegalArgumentException if the name is invalid, is reserved for the event store, or
+   *     belongs to a machine group
+   */
   static void requireDeletable(ActorSystem<?> system, String group) {
     GROUP_NAME.require(group);
     requireNotReserved(group);

@@ -55,14 +55,24 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 
-/** Registers the peers that run in this actor system, and sends messages to peers on any node. */
+/**
+ * Keeps track of the Raft peers that run in this actor system, and delivers messages to peers on
+ * any node.
+ *
+ * <p>Peers and clients address a peer by its group name and peer id rather than by an {@code
+ * ActorRef}, so that the address survives a restart of the peer. The registry sends a message for a
+ * local peer directly to that peer's actor, and passes a message for a remote peer to this actor
+ * system's {@link RaftNode}, which maintains the connections to other nodes. The registry also
+ * prevents two instances of one peer from running at once, and asks the local leaders to transfer
+ * leadership during coordinated shutdown.
+ */
 public final class PeerRegistry implements Extension, LocalPeers {
   private static final ExtensionKey<PeerRegistry> ID = new ExtensionKey<>(PeerRegistry::new);
 
   private final ActorSystem<?> system;
   private final LocalAsk ask;
 
-  /** The size of the largest query or result that can be sent between nodes. */
+  /** The maximum size, in bytes, of a query or result that can be sent between nodes. */
   private final long maxValueBytes;
 
   private final WriteGate gate = new WriteGate();
@@ -71,7 +81,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /** The id of each group that a running local peer belongs to, by the group's name. */
   private final ConcurrentMap<String, GroupId> groupIds = new ConcurrentHashMap<>();
 
-  /** For each group with a running local founder, see {@link PeerNetwork#deletedGroup}. */
+  /**
+   * For each group with a running local peer, the id of an earlier group of the same name that was
+   * deleted on this node, or {@link GroupId#NONE}. Only founding members report such an id; see
+   * {@link PeerNetwork#deletedGroup}.
+   */
   private final ConcurrentMap<String, GroupId> deletedIds = new ConcurrentHashMap<>();
 
   /** The names of the groups whose data is being deleted, and whose peers must not start. */
@@ -83,12 +97,18 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   private final PeerDeathWatch peerDeathWatch;
 
-  /** A peer that runs in this actor system, from its start or restart to its next stop. */
+  /**
+   * The registration of a peer that runs in this actor system. A registration lasts from a start or
+   * restart of the peer until its next stop.
+   */
   private static final class LocalPeer {
     private final ActorRef<RaftMessage> actor;
     private final MessageBatcher<ReadRequest<?>> reads;
 
-    /** Whether the peer is about to be stopped. */
+    /**
+     * True if the peer is about to be stopped, in which case client requests are no longer sent to
+     * it.
+     */
     private volatile boolean isLeaving;
 
     private LocalPeer(ActorRef<RaftMessage> actor) {
@@ -134,24 +154,31 @@ public final class PeerRegistry implements Extension, LocalPeers {
     terminationTasks.forEach(RaftDispatchers.clients(system)::execute);
   }
 
-  /** Decides whether the event groups and machine groups on this node accept writes. */
+  /**
+   * Returns the gate that decides whether this node accepts writes to the event store and to the
+   * groups of {@code ClusterRaft}.
+   */
   public WriteGate gate() {
     return gate;
   }
 
-  /** The clock for timeouts of requests, in nanoseconds. */
+  /**
+   * Returns the current reading of the monotonic clock that measures request timeouts, in
+   * nanoseconds.
+   */
   public long nanoTime() {
     return ask.nanoTime();
   }
 
-  /** See {@link LocalAsk#deadlineAfter}. */
+  /** Returns the deadline of a request that starts now; see {@link LocalAsk#deadlineAfter}. */
   Deadline deadlineAfter(Duration timeout) {
     return ask.deadlineAfter(timeout);
   }
 
   /**
-   * The tasks that run when the actor system has terminated. They fail the requests that wait for a
-   * timer, because timers no longer fire after termination.
+   * Returns the mutable set of tasks that run when the actor system has terminated. Callers add
+   * tasks that fail their pending requests, because the timers that would time out those requests
+   * no longer fire after termination.
    */
   Set<Runnable> terminationTasks() {
     return terminationTasks;
@@ -166,14 +193,17 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Whether this registry exists, that is, whether the application has used any group in {@code
-   * system}.
+   * Returns true if {@code system} has a registry, which means that the application has used a
+   * group in that actor system.
    */
   public static boolean isUsed(ActorSystem<?> system) {
     return system.hasExtension(ID);
   }
 
-  /** The actor of a peer; empty if it does not run here or is about to be stopped. */
+  /**
+   * Returns the actor of a local peer, or empty if the peer does not run in this actor system or is
+   * about to be stopped.
+   */
   public Optional<ActorRef<RaftMessage>> find(String group, PeerId peer) {
     return Optional.ofNullable(peers.get(new PeerKey(group, peer)))
         .filter(LocalPeer::acceptsRequests)
@@ -181,8 +211,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * This actor system's {@link RaftNode}; empty if none was started. The first call that finds the
-   * node connects this registry to it, so that messages from other nodes reach the local peers.
+   * Returns this actor system's {@link RaftNode}, or empty if no node has been started. The first
+   * call that finds the node connects this registry to it, so that messages from other nodes reach
+   * the local peers.
    */
   private Optional<RaftNode> node() {
     if (connectedNode == null) {
@@ -191,14 +222,17 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return Optional.ofNullable(connectedNode);
   }
 
-  /** Uses {@code locator} to find the peers of {@code group}. */
+  /** Sets the locator that determines on which nodes the peers of {@code group} run. */
   public void useLocator(String group, PeerLocator locator) {
     var node = RaftNode.get(system);
     node.useLocator(group, locator);
     connect(node);
   }
 
-  /** Finds the peers of {@code group} in {@code nodes}, and later members through these nodes. */
+  /**
+   * Sets fixed node addresses for the peers of {@code group}. Members that are added to the group
+   * later are discovered through these nodes.
+   */
   public void useNodes(String group, Map<PeerId, Address> nodes) {
     useLocator(group, PeerLocator.of(nodes));
     RaftNode.get(system).discoverMembersOf(group);
@@ -212,7 +246,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
   }
 
-  /** The node of a peer that runs on another node; empty if it runs here or is unknown. */
+  /**
+   * Returns the address of the node on which a remote peer runs, or empty if the peer is located on
+   * this node or its location is unknown.
+   */
   Optional<Address> remoteNodeOf(String group, PeerId peer) {
     return node()
         .flatMap(
@@ -222,7 +259,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
                     .filter(address -> !address.equals(localNode.address())));
   }
 
-  /** Whether requests can be sent to the peer: it runs here or on a reachable node. */
+  /**
+   * Returns true if requests can be sent to the peer, because it runs in this actor system or on a
+   * reachable node.
+   */
   boolean isReachable(String group, PeerId peer) {
     return find(group, peer).isPresent() || reachableNodeOf(group, peer).isPresent();
   }
@@ -234,8 +274,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /**
    * Sends a request to a peer on any node.
    *
-   * @return the reply, which fails with a {@link java.util.concurrent.TimeoutException} after
-   *     {@code timeout}; empty if the peer cannot be reached
+   * @return a future of the reply, which fails with a {@link java.util.concurrent.TimeoutException}
+   *     after {@code timeout}; empty if the peer cannot be reached
    */
   <R> Optional<CompletableFuture<R>> ask(
       String group,
@@ -255,11 +295,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Sends a request to a peer on any node.
+   * Sends a request to a peer on any node, and passes the outcome to a callback.
    *
    * @param callback called once, on {@code executor}, with the reply, or with a {@link
    *     java.util.concurrent.TimeoutException} at the deadline
-   * @return whether the peer can be reached; otherwise the callback is not called
+   * @return false if the peer cannot be reached, in which case the callback is not called
    */
   public <R> boolean ask(
       String group,
@@ -292,7 +332,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return address.isPresent();
   }
 
-  @SuppressWarnings("unchecked") // A peer answers a request with the request's reply type.
+  // The cast is safe because a peer answers a request with the request's reply type.
+  @SuppressWarnings("unchecked")
   private static <R> CompletableFuture<R> castReply(CompletableFuture<Object> reply) {
     return (CompletableFuture<R>) reply;
   }
@@ -323,10 +364,14 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Keeps the peers of a group from starting, until {@link #endDeletion}. A peer that starts at the
-   * same moment registers before it looks for a deletion, so at least one of the two is refused.
+   * Marks a group as being deleted, which prevents its peers from starting until {@link
+   * #endDeletion} is called.
    *
-   * @throws ChangeRefused if a peer of the group runs or awaits its restart, or a deletion runs
+   * <p>A starting peer registers itself before it checks for a deletion, and this method sets the
+   * mark before it checks for peers. If the two race, at least one of them is therefore rejected.
+   *
+   * @throws ChangeRefused if a peer of the group is running or is waiting to be restarted, or if
+   *     the group is already being deleted
    */
   void beginDeletion(String group) {
     if (!deletions.add(group)) {
@@ -379,7 +424,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   private CompletionStage<Done> prepareToStop() {
     if (SystemClock.of(system).isManual()) {
-      // The test has ended, so no time passes in which a transfer could time out.
+      // Skip the leadership transfers in a test with ManualTime. The test has finished and no
+      // longer advances the clock, so a transfer could never time out.
       return CompletableFuture.completedFuture(Done.done());
     }
     var timeout = InternalLimits.TRANSFER_TIMEOUT;
@@ -393,9 +439,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Tells the peers in {@code stopping} that they are about to be stopped. Completes when each of
-   * them no longer leads, has given up transferring leadership, or has not replied within {@code
-   * timeout}.
+   * Notifies the peers in {@code stopping} that they are about to be stopped, so that a leader
+   * among them can transfer its leadership. The result completes when each of these peers no longer
+   * leads, has abandoned the transfer, or has not replied within {@code timeout}.
    */
   public CompletionStage<Done> prepareToStop(
       String group, SortedSet<PeerId> stopping, Duration timeout) {
@@ -415,7 +461,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
         .thenApply(all -> Done.done());
   }
 
-  /** The running peers, except those that are about to be stopped. */
+  /**
+   * Returns the peers that run in this actor system, except for peers that are about to be stopped.
+   */
   Set<PeerKey> running() {
     return peers.entrySet().stream()
         .filter(entry -> !entry.getValue().isLeaving)
@@ -423,7 +471,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
         .collect(toSet());
   }
 
-  /** The peers of a group that run here, and those on other nodes that this node knows. */
+  /**
+   * Returns the peers of a group that run in this actor system, together with the group's remote
+   * peers that are known to this node.
+   */
   public SortedSet<PeerId> peersOf(String group) {
     var all = new TreeSet<PeerId>();
     peers.keySet().stream()
@@ -434,7 +485,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * @throws IllegalStateException if the peer is running, or its group is being deleted
+   * Checks that a peer may be spawned in this actor system.
+   *
+   * @throws IllegalStateException if the peer is already running, or its group is being deleted
    */
   public void requireNotRunning(String group, PeerId peer) {
     requireNoDeletion(group);
@@ -457,13 +510,20 @@ public final class PeerRegistry implements Extension, LocalPeers {
             + ". Stop it first: two instances would write to the same journal.");
   }
 
-  /** The network between {@code self} and the other peers of its group. */
+  /**
+   * Returns the network through which the peer {@code self} exchanges messages with the other peers
+   * of its group.
+   */
   public PeerNetwork networkOf(String group, PeerId self) {
     return networkOf(group, self, Optional.empty());
   }
 
   /**
-   * @param deletedGroup the former group of this name, if one was deleted on this founder's node
+   * Returns the network through which the peer {@code self} exchanges messages with the other peers
+   * of its group.
+   *
+   * @param deletedGroup the earlier group of this name, if {@code self} is a founding member and
+   *     such a group was deleted on this node
    */
   PeerNetwork networkOf(String group, PeerId self, Optional<DeletedGroup> deletedGroup) {
     return new RegistryNetwork(group, new PeerKey(group, self), deletedGroup);
@@ -477,7 +537,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return peers.containsKey(peerKey);
   }
 
-  /** The uid of a local peer's actor, or of a remote peer's node; empty if it is not reachable. */
+  /**
+   * Returns the uid of a local peer's actor, or the uid of a remote peer's node. Returns empty if
+   * the peer is not reachable.
+   */
   OptionalLong uidOf(PeerKey peerKey) {
     var peer = peers.get(peerKey);
     if (peer != null) {
@@ -489,7 +552,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
         .orElse(OptionalLong.empty());
   }
 
-  /** Whether the process with {@code uid} on the peer's remote node has certainly ended. */
+  /**
+   * Returns true if the process that ran the remote peer's node with the given {@code uid} has
+   * certainly exited.
+   */
   boolean hasNodeEnded(PeerKey peerKey, long uid) {
     return remoteNodeOf(peerKey.group(), peerKey.peer())
         .filter(address -> node().orElseThrow().hasEnded(address, uid))

@@ -28,12 +28,25 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Locates, checks and deletes the journal and the snapshots of a peer. */
+/**
+ * Locates, checks and deletes the persistent data of a peer. That data consists of the peer's
+ * snapshot files and its journal, which is the Pekko Persistence event stream that holds its term,
+ * vote and Raft log.
+ *
+ * <p>Some checks are possible only with the <em>embedded journal</em>, the built-in journal plugin
+ * that writes to the write-ahead log in the node's data directory.
+ */
 public final class PeerStorage {
-  /** Small enough that a journal on the same disk hardly waits for the sync of a snapshot. */
+  /**
+   * The number of bytes after which a snapshot file that is being written is synced to disk. The
+   * amount is small, so that these syncs hardly delay a journal on the same disk.
+   */
   private static final int SNAPSHOT_SYNC_BYTES = 1 << 20;
 
-  /** A snapshot pauses as long as it writes, which leaves half of the disk to the journal. */
+  /**
+   * The ratio of pause time to write time while a snapshot is written. With a ratio of 1, half of
+   * the disk's time is left for the journal.
+   */
   private static final int SNAPSHOT_PAUSE_FACTOR = 1;
 
   private static final AtomicLong ERASER_COUNT = new AtomicLong();
@@ -52,7 +65,9 @@ public final class PeerStorage {
   }
 
   /**
-   * See {@link PeerPersistence#factory}. Only the embedded journal detects that it has lost writes.
+   * Returns a supplier that identifies the last loss of acknowledged writes that the journal has
+   * detected; see {@link PeerPersistence#factory}. Only the embedded journal detects such losses,
+   * so for any other journal the supplier returns 0.
    */
   static LongSupplier journalLoss(ActorSystem<?> system, PeerSettings settings) {
     return usesEmbeddedJournal(settings) ? () -> WalExtension.lastLoss(system) : () -> 0;
@@ -62,7 +77,10 @@ public final class PeerStorage {
     return Path.of(settings.snapshots().directory(), group, id.value());
   }
 
-  /** Supplies the peer's snapshot storage. It is opened on first use, because opening it blocks. */
+  /**
+   * Returns a supplier of the peer's snapshot storage. The storage is opened on first use, because
+   * opening it blocks.
+   */
   public static Supplier<SnapshotStorage> snapshotsOf(
       ActorSystem<?> system, String group, PeerId id, PeerSettings settings) {
     return SimulatedRuntime.of(system)
@@ -125,11 +143,12 @@ public final class PeerStorage {
   }
 
   /**
-   * Checks that founders which all use this journal do not replace a lost group by an empty one.
-   * After a loss of writes, a new group looks like one that has lost all its events.
+   * Checks that bootstrapping a group will not silently replace a lost group with an empty group.
+   * After the journal has lost writes, a group that has lost all its events looks exactly like a
+   * new group. The check applies if all founding members use this node's embedded journal.
    *
-   * @throws IllegalStateException if no founder has events, and the journal has a loss that no
-   *     operator has accepted
+   * @throws IllegalStateException if no founding member has events, and the journal has detected a
+   *     loss of writes that no operator has accepted
    */
   public static void requireNoLostGroup(
       ActorSystem<?> system, String group, SortedSet<PeerId> founders, PeerSettings settings) {
@@ -145,12 +164,19 @@ public final class PeerStorage {
     }
   }
 
-  /** The journal of a deleted peer counts as absent, although it keeps its sequence number. */
+  /**
+   * Returns true if the embedded journal contains events of the peer. Returns false for a peer that
+   * was deleted, although the journal keeps that peer's sequence number.
+   */
   private static boolean hasEventsOf(ActorSystem<?> system, String group, PeerId id) {
     return WalExtension.hasEvents(system, PeerPersistence.persistenceId(group, id));
   }
 
-  /** None if the group uses another journal, whose persistence ids can't be listed. May block. */
+  /**
+   * Returns the peers of the group for which the embedded journal has stored events. Returns an
+   * empty list if the group uses another journal plugin, whose persistence ids cannot be listed.
+   * This method may block.
+   */
   static List<PeerId> peersInEmbeddedJournal(
       ActorSystem<?> system, String group, PeerSettings settings) {
     if (!usesEmbeddedJournal(settings)) {
@@ -164,7 +190,9 @@ public final class PeerStorage {
         .toList();
   }
 
-  /** Blocks. */
+  /**
+   * Returns the peers of the group that have a snapshot directory on this node. This method blocks.
+   */
   static List<PeerId> peersWithSnapshots(String group, PeerSettings settings) {
     var directories =
         Path.of(settings.snapshots().directory(), group).toFile().listFiles(File::isDirectory);
@@ -174,7 +202,7 @@ public final class PeerStorage {
         .toList();
   }
 
-  /** Whether the embedded journal has ever stored events of a peer. */
+  /** Returns true if the embedded journal has ever stored events of the peer. */
   public static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
     return WalExtension.hasEverStored(system, PeerPersistence.persistenceId(group, id));
   }
@@ -183,7 +211,7 @@ public final class PeerStorage {
    * Deletes the journal, the snapshots and the state machine's data of a peer that has stopped and
    * is no longer a member of its group.
    *
-   * @return completes when the journal and the snapshots are deleted
+   * @return a stage that completes when all of this data has been deleted
    */
   public static CompletionStage<Done> erase(
       ActorSystem<?> system,
@@ -200,7 +228,10 @@ public final class PeerStorage {
             RaftDispatchers.blocking(system));
   }
 
-  /** Deletes the journal and the snapshots of a stopped peer that has no other data. */
+  /**
+   * Deletes the journal and the snapshots of a stopped peer whose state machine keeps no data of
+   * its own on disk.
+   */
   public static CompletionStage<Done> erase(
       ActorSystem<?> system, String group, PeerId peer, PeerSettings settings) {
     var erased = new CompletableFuture<Done>();
@@ -226,10 +257,12 @@ public final class PeerStorage {
 
   private static void deleteSnapshots(Path ofPeer) {
     FileSnapshotStorage.delete(ofPeer);
-    ofPeer.getParent().toFile().delete(); // Only if the group has no other peer here.
+    ofPeer.getParent().toFile().delete(); // Deletes the group's directory only if it is now empty.
   }
 
-  /** See {@link JournalEditor#edit}. */
+  /**
+   * Appends events to the journal of a peer that is not running; see {@link JournalEditor#edit}.
+   */
   public static CompletionStage<Recovered> edit(
       ActorSystem<?> system,
       String group,

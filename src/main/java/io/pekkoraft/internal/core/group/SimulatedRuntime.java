@@ -11,7 +11,11 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Replaces the random numbers and the snapshot files of all peers of a simulated node. */
+/**
+ * An actor system {@link Setup} through which the deterministic simulator replaces the random seeds
+ * and the snapshot files of all peers on a simulated node, and reports simulated losses of journal
+ * writes. Production actor systems do not have this setup.
+ */
 public final class SimulatedRuntime extends Setup {
   private final SplittableRandom random;
   private final Map<PeerKey, SnapshotStorage> snapshots;
@@ -19,9 +23,12 @@ public final class SimulatedRuntime extends Setup {
   private final LongSupplier journalLoss;
 
   /**
-   * @param snapshots the snapshots on the node's disk; changed by this object. Each storage must
-   *     also implement {@link CommittedSnapshots}
-   * @param journalLoss counts how often the journal has lost its end
+   * Creates the setup for one simulated node.
+   *
+   * @param snapshots the snapshot storage of each peer on the node's simulated disk. This object
+   *     adds and removes entries. Each storage must also implement {@link CommittedSnapshots}
+   * @param emptyStore creates the storage for a peer that has no entry in {@code snapshots} yet
+   * @param journalLoss returns how many times the journal has lost its most recent writes
    */
   public SimulatedRuntime(
       SplittableRandom random,

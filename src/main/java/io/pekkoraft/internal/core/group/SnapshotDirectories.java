@@ -23,9 +23,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Knows where the peers of this actor system keep their snapshot files, so that a backup and the
- * scrub can read them without occupying a peer's actor. A peer is registered from its start until
- * its storage is closed. Thread-safe.
+ * Records where each peer of this actor system keeps its snapshot files. This lets a backup and the
+ * scrub (the background check of stored data for corruption) read the files without occupying the
+ * peer's actor.
+ *
+ * <p>A peer is registered when it is created, and is unregistered when its stored data is deleted.
+ * This class is thread-safe.
  */
 public final class SnapshotDirectories implements Extension {
   private static final ExtensionKey<SnapshotDirectories> ID =
@@ -51,6 +54,8 @@ public final class SnapshotDirectories implements Extension {
   }
 
   /**
+   * Returns read access to the committed snapshots of a peer.
+   *
    * @throws SnapshotException if the peer is not registered
    */
   CommittedSnapshots of(String group, PeerId peer) {
@@ -83,7 +88,11 @@ public final class SnapshotDirectories implements Extension {
     }
   }
 
-  /** A scan of the snapshot files of all running peers. A peer replaces a damaged one. Blocks. */
+  /**
+   * Returns a scan that verifies the committed snapshot files of all running peers. If the scan
+   * finds a corrupt file, it asks the peer that owns the file to replace it with a new snapshot.
+   * This method blocks while it lists the files.
+   */
   public FileScan scrub() throws IOException {
     var files = new ArrayList<SnapshotScan.File>();
     for (var entry : directories.entrySet()) {
@@ -98,7 +107,10 @@ public final class SnapshotDirectories implements Extension {
     return new SnapshotScan(files);
   }
 
-  /** Lets all running peers take a snapshot, so that they need no older record of the WAL. */
+  /**
+   * Asks all running peers to take a new snapshot, so that they no longer need the older records of
+   * the write-ahead log. The scrub calls this method when it finds that log corrupt.
+   */
   public void renewAll() {
     for (var key : directories.keySet()) {
       PeerRegistry.get(system)

@@ -9,7 +9,12 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/** Verifies the checksums of snapshot files. */
+/**
+ * Verifies the checksums of a list of snapshot files for the scrub, which is the background check
+ * of stored data for corruption. Each call reads one chunk, so that the scrub can pause in between.
+ * If a file cannot be read, the scan records the error, runs the file's {@code onDamage} callback
+ * and continues with the next file.
+ */
 final class SnapshotScan implements FileScan {
   private static final int READ_BYTES = 256 * 1024;
 
@@ -37,7 +42,8 @@ final class SnapshotScan implements FileScan {
       offset += READ_BYTES;
     } catch (SnapshotException e) {
       offset = item.bytes();
-      // A newer snapshot may have replaced the file.
+      // Report corruption only if the file still exists. A missing file is no error, because a
+      // newer snapshot may have replaced it.
       if (Files.exists(item.file())) {
         damage = Optional.of(e.getMessage());
         unread.element().onDamage().run();

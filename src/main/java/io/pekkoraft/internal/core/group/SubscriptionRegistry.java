@@ -13,12 +13,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * What the subscriptions of one actor system share: their limit, and their order with its commands.
- * Thread-safe.
+ * Coordinates the notification subscriptions of one actor system. The registry limits the number of
+ * subscriptions, and orders new subscriptions relative to the commands that this actor system
+ * proposes. This class is thread-safe.
  *
- * <p>A subscription "from now on" has to ask the group for its current index. A command that the
- * application proposes right after it has started the stream could overtake that question, and its
- * values would be missed. So such a command is held back until the answer has arrived.
+ * <p>A subscription that starts "from now on" first has to ask the group for its current log index.
+ * A command that the application proposes right after starting the stream could overtake that
+ * request, and the subscriber would miss the values that the command publishes. Such a command is
+ * therefore delayed until the group has answered and the subscription is open.
  */
 public final class SubscriptionRegistry implements Extension {
   private static final ExtensionKey<SubscriptionRegistry> ID =
@@ -27,7 +29,10 @@ public final class SubscriptionRegistry implements Extension {
   private final AtomicInteger running = new AtomicInteger();
   private final AtomicLong lastNumber = new AtomicLong();
 
-  /** For each group, the subscriptions that are opening, and the commands that are held back. */
+  /**
+   * A queue for each group, which contains the subscriptions that are being opened and the commands
+   * that wait for them.
+   */
   private final CallOrder order;
 
   private SubscriptionRegistry(ActorSystem<?> system) {
@@ -38,7 +43,10 @@ public final class SubscriptionRegistry implements Extension {
     return ID.apply(system);
   }
 
-  /** Counts a new subscription, unless there are {@code max} already. */
+  /**
+   * Counts a new subscription and returns true, or returns false if there are already {@code max}
+   * subscriptions.
+   */
   boolean tryAdd(int max) {
     return running.getAndUpdate(count -> count < max ? count + 1 : count) < max;
   }
@@ -51,17 +59,24 @@ public final class SubscriptionRegistry implements Extension {
     return lastNumber.incrementAndGet();
   }
 
-  /** Holds the later commands for {@code group} back until {@code opened} has completed. */
+  /**
+   * Delays the commands that are proposed to {@code group} from now on until {@code opened} has
+   * completed.
+   */
   void holdCommandsUntil(String group, CompletionStage<?> opened) {
     order.run(group, () -> opened);
   }
 
-  /** Sends a command when the earlier subscriptions are open. Held commands keep their order. */
+  /**
+   * Sends a command as soon as the subscriptions to {@code group} that were started before it are
+   * open. Delayed commands are sent in their original order.
+   */
   public <R> CompletionStage<R> whenOpen(String group, Supplier<CompletionStage<R>> send) {
     if (order.isIdle(group)) {
       return send.get();
     }
-    // The next command waits until this one is sent, and not for its result.
+    // Wrap the result in a completed future, so that the next command waits only until this command
+    // has been sent, and not for its result.
     return order
         .run(group, () -> CompletableFuture.completedFuture(send.get()))
         .thenCompose(Function.identity());

@@ -5,13 +5,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Closes the event groups and machine groups of one node for writes, so that a standby can take
- * over without losing one. Reads go on. Thread-safe.
+ * Closes the replicated groups of one node for writes, so that a standby cluster can take over
+ * without losing an acknowledged write. The gate applies to the groups of the event store (event
+ * groups) and of {@code ClusterRaft} (machine groups). Reads are not blocked. This class is
+ * thread-safe.
  *
- * <p>It is not enough that the leaders on closed nodes refuse writes. A node that was down knows
- * nothing of the closing, and could be elected when it returns. So a closed peer sends messages
- * only to the peers that were closed with it. If these are a majority, no other peer gets a quorum
- * of votes or acknowledgements.
+ * <p>It is not enough for the leaders on closed nodes to reject writes. A node that was down when
+ * the cluster was closed is still open when it returns, and one of its peers could be elected. A
+ * closed peer therefore sends messages only to the peers that were closed together with it. If the
+ * closed peers are a majority, no other peer can collect a quorum of votes or acknowledgements.
  */
 public final class WriteGate {
   private static final State OPEN = new State(Optional.empty(), List.of());
@@ -21,8 +23,12 @@ public final class WriteGate {
   private record State(Optional<String> refusal, List<PeerId> closedPeers) {}
 
   /**
-   * @param refusal tells a client why, and an operator what to do
-   * @param closedPeers the peers of all nodes that close; empty to keep in touch with all peers
+   * Closes this node for writes.
+   *
+   * @param refusal the message with which writes are rejected. It explains the reason to the
+   *     client, and what an operator can do
+   * @param closedPeers the peers of all nodes that are being closed, which are the only peers to
+   *     which messages may still be sent. If the list is empty, messages may be sent to all peers
    */
   public void close(String refusal, List<PeerId> closedPeers) {
     state = new State(Optional.of(refusal), closedPeers);
@@ -32,7 +38,9 @@ public final class WriteGate {
     state = OPEN;
   }
 
-  /** Why this node's leaders accept no write; empty if they do. */
+  /**
+   * Returns the reason why the leaders on this node reject writes, or empty if the gate is open.
+   */
   public Optional<String> refusal() {
     return state.refusal();
   }

@@ -11,9 +11,12 @@ import org.apache.pekko.event.LogMarker;
 import org.apache.pekko.event.slf4j.Slf4jLoggingFilter;
 
 /**
- * A logging filter that limits how often Pekko's remoting warns of failed connections. The
- * configuration file {@code pekko-raft-node.conf} sets this class as {@code pekko.logging-filter}.
- * Warnings of {@code log} stages in the application's streams share this limit.
+ * A logging filter that limits how often Pekko's remoting warns about failed connections, so that
+ * an unreachable node does not flood the log. The configuration file {@code pekko-raft-node.conf}
+ * sets this class as {@code pekko.logging-filter}.
+ *
+ * <p>The filter recognizes these warnings by their source, the {@code log} stage of a stream.
+ * Warnings from {@code log} stages in the application's own streams therefore share the same limit.
  */
 public final class ConnectionLogFilter extends Slf4jLoggingFilter {
   /**
@@ -24,13 +27,20 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
 
   private final RateLimiter rateLimiter = new RateLimiter(System::nanoTime);
 
-  /** Called by Pekko through reflection. */
+  /**
+   * Creates the filter. Pekko calls this constructor through reflection, early in the startup of
+   * the actor system, so the constructor also checks the application's dependencies and
+   * configuration.
+   */
   public ConnectionLogFilter(ActorSystem.Settings settings, EventStream events) {
     super(settings, events);
-    // Remoting loads the serializers before any extension could explain why they fail.
+    // Check the dependencies here, because remoting loads the serializers before any extension
+    // starts. If a dependency is missing or unsupported, loading would fail before an extension
+    // could report the cause.
     SupportedStack.require();
     SupportedStack.requireActorProvider(settings.config());
-    // No extension can notice that all are missing.
+    // Check here that the library's extensions are configured, because if all of them are missing,
+    // no extension can run this check.
     LibraryExtensions.require(settings.config());
   }
 
@@ -46,7 +56,10 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
         && (!logSource.startsWith(STREAM_LOG_PREFIX) || rateLimiter.allowsWarning());
   }
 
-  /** Allows warnings for 200 ms, and then suppresses them for the rest of a minute. */
+  /**
+   * Allows warnings for 200 ms from the first warning, and then suppresses warnings until one
+   * minute after that first warning.
+   */
   static final class RateLimiter {
     private static final long ALLOWED_NANOS = Duration.ofMillis(200).toNanos();
     private static final long PERIOD_NANOS = Duration.ofMinutes(1).toNanos();

@@ -10,9 +10,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** The peers that run on this node, as receivers of messages from other nodes. */
+/**
+ * The transport's view of the Raft peers that run on this node. The transport uses this interface
+ * to deliver messages and client requests to a local peer, which it identifies by the name of the
+ * peer's group (its Raft cluster) and by its peer id.
+ */
 public interface LocalPeers {
-  /** The instance for a node that runs no peers. */
+  /** An implementation for a node that runs no peers. */
   public LocalPeers NONE =
       new LocalPeers() {
         @Override
@@ -31,23 +35,26 @@ public interface LocalPeers {
       };
 
   /**
-   * Delivers a message of another peer to the local peer {@code to}.
+   * Delivers a message from another peer to the local peer {@code to}.
    *
-   * @return whether the peer runs here; if not, the message was dropped
+   * @return true if the peer runs on this node. Otherwise the message has been dropped
    */
   boolean tell(String group, PeerId to, PeerEnvelope envelope);
 
   /**
-   * The id of the group to which this node's peer belongs; {@link GroupId#NONE} if no peer of the
-   * group runs here, or if that peer is still recovering or joining.
+   * Returns the id of the group with the given name to which this node's peer belongs. Returns
+   * {@link GroupId#NONE} if no peer of the group runs on this node, or if that peer is still
+   * recovering or joining.
    */
   default GroupId groupIdOf(String group) {
     return GroupId.NONE;
   }
 
   /**
-   * The id of the deleted group whose successor this node's peer waits to found; {@link
-   * GroupId#NONE} if it does not.
+   * Returns the id of an earlier group with the given name that was deleted on this node, while
+   * this node's peer is waiting to bootstrap a new group with the same name. Otherwise returns
+   * {@link GroupId#NONE}. Client requests carry this id, so that a remaining peer of the deleted
+   * group on another node does not answer them.
    */
   default GroupId deletedGroupIdOf(String group) {
     return GroupId.NONE;
@@ -56,9 +63,9 @@ public interface LocalPeers {
   /**
    * Sends a client request to the peer {@code to}, if that peer runs on this node.
    *
-   * @param message creates the request, given the actor that gets the reply
-   * @return the reply, or a failure, at the latest after {@code timeout}; empty when the peer does
-   *     not run here
+   * @param message creates the request, given the actor that receives the reply
+   * @return a stage that completes with the reply or fails, at the latest after {@code timeout}, or
+   *     empty if the peer does not run on this node
    */
   Optional<CompletionStage<Object>> askHere(
       String group, PeerId to, Function<ActorRef<Object>, ClientMessage> message, Duration timeout);

@@ -6,21 +6,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The numbers of messages from other nodes that this node has dropped, or failed to handle, since
- * it started.
+ * Counts of the messages from other nodes that this node has dropped, or has failed to handle,
+ * since it started.
  *
- * @param unknownSenders messages from an unknown node, or from an address other than the known
- *     address of the sending peer
- * @param unknownReceivers messages for a peer or service that does not run here
- * @param late replies to requests that were no longer in flight, for example after their timeout,
- *     and duplicate requests
- * @param malformed messages that could not be read, and rejected connections
- * @param failed messages whose handler threw an exception; they may have taken effect
+ * @param unknownSenders the number of messages from an unknown node, or from an address other than
+ *     the known address of the sending peer
+ * @param unknownReceivers the number of messages for a peer or service that does not run on this
+ *     node
+ * @param late the number of duplicate requests, and of replies to requests that were no longer in
+ *     flight, for example because they had timed out
+ * @param malformed the number of messages that could not be read, and of rejected connections
+ * @param failed the number of messages whose handler threw an exception. These messages may have
+ *     taken effect
  */
 public record NodeCounters(
     long unknownSenders, long unknownReceivers, long late, long malformed, long failed) {
 
-  /** The live counters, of which a {@link NodeCounters} is a snapshot. Thread-safe. */
+  /**
+   * The mutable counters that the transport increments. {@link #counters} returns their current
+   * values as a {@link NodeCounters}. Thread-safe.
+   */
   public static final class DropCounters {
     private static final Logger LOG = LoggerFactory.getLogger(DropCounters.class);
 

@@ -7,15 +7,25 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import java.time.Duration;
 import java.util.List;
 
-/** A message from one node to another. It may be lost, delayed, duplicated or reordered. */
+/**
+ * A message that one node sends to another through the {@link NodeTransport}. Messages may be lost,
+ * delayed, duplicated or reordered.
+ *
+ * <p>A message is addressed to a <em>peer</em> (one member of a Raft group), to a <em>service</em>
+ * (a named handler on the node, such as that of the event store), or to the node itself, as in the
+ * case of a ping. A node is identified by its address, and each run of a node has a <em>uid</em>,
+ * which changes when the node restarts.
+ */
 public sealed interface NodeMessage {
-  /** The address of the sending node. */
+  /** Returns the address of the sending node. */
   String from();
 
   /**
-   * Delivers a message from one peer to another.
+   * Carries a Raft message from one peer to another peer of the same group.
    *
-   * @param sender the sending peer, on the node {@code from}
+   * @param group the name of the group
+   * @param sender the sending peer, which runs on the node {@code from}
+   * @param to the receiving peer
    */
   record PeerDelivery(String from, String group, PeerId sender, PeerId to, PeerEnvelope envelope)
       implements NodeMessage {
@@ -27,12 +37,12 @@ public sealed interface NodeMessage {
   /**
    * Identifies a request uniquely across all nodes and their restarts.
    *
-   * @param requesterUid the uid of the requesting node
-   * @param number the sequence number of the request on that node
+   * @param requesterUid the uid of the requesting node, which changes when that node restarts
+   * @param number the sequence number of the request on the requesting node
    */
   record RequestId(long requesterUid, long number) {}
 
-  /** A request to another node. */
+  /** A request to another node, which that node answers with a {@link Reply}. */
   sealed interface NodeRequest extends NodeMessage {
     /**
      * The maximum timeout of a request. It is limited because Pekko's scheduler rejects very long
@@ -40,31 +50,33 @@ public sealed interface NodeMessage {
      */
     Duration MAX_TIMEOUT = Duration.ofDays(1);
 
-    /** The id of the request, which the reply repeats. */
+    /** Returns the id of the request, which the reply repeats. */
     public RequestId id();
 
-    /** The timeout as sent by the requester, in milliseconds. */
+    /** Returns the timeout that the requester sent, in milliseconds. */
     long timeoutMillis();
 
-    /** The timeout, limited to the range from 1 ms to {@link #MAX_TIMEOUT}. */
+    /** Returns the requester's timeout, clamped to the range from 1 ms to {@link #MAX_TIMEOUT}. */
     default Duration timeout() {
       return Duration.ofMillis(Math.max(1, Math.min(timeoutMillis(), MAX_TIMEOUT.toMillis())));
     }
   }
 
   /**
-   * Delivers heartbeats of many groups, or replies to them.
+   * Carries the heartbeats of many groups, or the replies to such heartbeats, in a single message.
    *
-   * @param deliveries the messages, all sent by peers on the node {@code from}
+   * @param deliveries the individual messages, all of which were sent by peers on the node {@code
+   *     from}
    */
   record CoalescedMessages(String from, List<PeerDelivery> deliveries) implements NodeMessage {}
 
   /**
-   * Sends a client's request to a peer on the receiving node.
+   * Carries a client's request, such as a command or a query, to a peer on the receiving node.
    *
-   * @param groupId the id of the group as the sending node knows it; {@link GroupId#NONE} if a
-   *     group with any id may answer
-   * @param deletedGroupId a group that must not answer, because the sending node has deleted it
+   * @param groupId the id that the sending node expects the group to have, or {@link GroupId#NONE}
+   *     if a group with any id may answer
+   * @param deletedGroupId the id of an earlier group with the same name that must not answer,
+   *     because the sending node has deleted it, or {@link GroupId#NONE} if there is no such group
    * @param request the request, serialized by {@code ClientMessageFormat}
    */
   record ClientRequest(
@@ -79,7 +91,8 @@ public sealed interface NodeMessage {
       implements NodeRequest {}
 
   /**
-   * Sends a request to a {@code NodeService} of the receiving node.
+   * Carries a request to the {@code NodeService} that has the name {@code service} on the receiving
+   * node.
    *
    * @param content the request, in the format of the service
    */
@@ -88,13 +101,18 @@ public sealed interface NodeMessage {
       implements NodeRequest {}
 
   /**
-   * Replies to a {@link NodeRequest}.
+   * The reply to a {@link NodeRequest}.
    *
-   * @param content the reply, serialized by {@code ClientMessageFormat}. Empty if the peer or
-   *     service does not run on the replying node; the request has certainly had no effect
+   * @param content the reply, serialized by {@code ClientMessageFormat}. It is empty if the peer or
+   *     service does not run on the replying node, in which case the request has certainly had no
+   *     effect
    */
   record Reply(String from, RequestId id, byte[] content) implements NodeMessage {
-    /** The first byte of a content whose rest is bulk data, such as a piece of a file. */
+    /**
+     * The value of the first byte of {@code content} if the remaining bytes are bulk data, such as
+     * a chunk of a file. The TCP transport queues bulk replies separately, so that they do not
+     * delay other replies.
+     */
     public static final byte BULK = -1;
 
     public boolean isBulk() {
@@ -103,11 +121,11 @@ public sealed interface NodeMessage {
   }
 
   /**
-   * Checks whether a node is reachable.
+   * Checks whether a node is reachable. The receiving node answers with a {@link Pong}.
    *
-   * @param uid the uid of the sender
-   * @param sentAt the time of the ping by the sender's monotonic clock, in nanoseconds; the pong
-   *     repeats it
+   * @param uid the uid of the sending node, which changes when that node restarts
+   * @param sentAt the time at which the ping was sent, in nanoseconds on the sender's monotonic
+   *     clock. The pong repeats this value
    */
   record Ping(String from, long uid, long sentAt) implements NodeMessage {}
 
@@ -117,23 +135,31 @@ public sealed interface NodeMessage {
   record Pong(String from, long uid, long sentAt) implements NodeMessage {}
 
   /**
-   * A small message to a service, without a reply. The limits and queues of requests do not apply.
+   * A small one-way message to a service on the receiving node. It has no reply, and is not subject
+   * to the limits and queues that apply to requests.
    */
   record ServiceMessage(String from, String service, byte[] content) implements NodeMessage {}
 
-  /** The sender is shutting down and will not answer new requests. */
+  /** Announces that the sending node is shutting down and will not answer new requests. */
   record NodeLeaving(String from, long uid) implements NodeMessage {}
 
-  /** Announces that a peer runs on the sending node. */
+  /**
+   * Announces that a peer runs on the sending node, so that the receiving node can learn the peer's
+   * address. The receiver ignores the announcement unless {@code pekko-raft.node.accept-newcomers}
+   * is on.
+   */
   record PeerAnnouncement(String from, String group, PeerId peer) implements NodeMessage {}
 
   /**
-   * Carries a message over a third node, because the direct link does not work.
+   * Carries a message through a third node, the relay, because the direct link between the sender
+   * and the receiver does not work.
    *
-   * @param from the sender of {@code message} on the first hop, and the relay on the second
+   * @param from the original sender of {@code message} on the first hop, and the relay on the
+   *     second hop
    * @param to the address of the final receiver
-   * @param bytes as for {@link NodeTransport#send}
-   * @param message any message except another {@code Relayed}
+   * @param bytes the approximate size of the message's content, as passed to {@link
+   *     NodeTransport#send}
+   * @param message the relayed message, which must not itself be a {@code Relayed}
    */
   record Relayed(String from, String to, int bytes, NodeMessage message) implements NodeMessage {}
 }

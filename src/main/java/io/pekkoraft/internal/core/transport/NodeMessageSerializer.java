@@ -32,9 +32,13 @@ import java.util.Map;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * Serializes {@link NodeMessage}s. The fields are written in order with a {@link DataOutputStream}.
- * An enclosed message between peers is written by {@link RaftSerializer}. The format of a manifest
- * never changes; a new format gets a new manifest.
+ * Serializes the {@link NodeMessage}s that nodes exchange. The TCP transport uses this serializer
+ * for all messages that have no specialized frame format.
+ *
+ * <p>The fields of a message are written in order with a {@link DataOutputStream}. If the message
+ * encloses a Raft message from one peer (group member) to another, the enclosed message is written
+ * by {@link RaftSerializer}. The format that belongs to a manifest never changes; a new format
+ * requires a new manifest.
  */
 public final class NodeMessageSerializer extends ManifestSerializer {
   private static final String PEER_DELIVERY = "peer-delivery/1";
@@ -64,8 +68,9 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           Map.entry(ServiceMessage.class, SERVICE_MESSAGE));
 
   /**
-   * The position of a manifest in this list, counted from 1, is its frame type in the TCP
-   * transport, so add new manifests only at the end.
+   * All manifests, in the order of their frame types in the TCP transport. The frame type of a
+   * manifest is its position in this list, counted from 1, so new manifests must be added at the
+   * end.
    */
   public static final List<String> MANIFESTS_BY_FRAME_TYPE =
       List.of(
@@ -226,7 +231,8 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     var group = GroupId.of(in.readLong());
     var manifest = in.readUTF();
     var size = in.readInt();
-    var bytes = in.readNBytes(size); // Allocates as it reads, so a wrong size can't exhaust memory.
+    // readNBytes allocates memory as it reads, so a corrupt size cannot exhaust the heap.
+    var bytes = in.readNBytes(size);
     if (bytes.length < size) {
       throw new EOFException(
           "A coalesced message should have " + size + " bytes, but has only " + bytes.length + ".");
@@ -234,7 +240,10 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     return new PeerEnvelope(group, readPeerMessage(manifest, bytes));
   }
 
-  /** {@code readAllBytes} would allocate 8 KiB for each message. */
+  /**
+   * Reads the remaining bytes of a message. This method avoids {@code readAllBytes}, which would
+   * allocate an 8 KiB buffer for each message.
+   */
   private static byte[] readRest(DataInputStream in) throws IOException {
     var rest = new byte[in.available()];
     in.readFully(rest);

@@ -8,17 +8,19 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The settings under {@code pekko-raft.node}, and the limits that follow from them.
+ * The settings for communication between nodes: the values under {@code pekko-raft.node}, together
+ * with limits that are derived from these values or are fixed.
  *
- * @param pingInterval the time between two pings to a node
+ * @param pingInterval the time between two pings that the failure detector sends to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
  * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while
  *     nodes answer slowly; never less than {@code unreachableAfter}
- * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
+ * @param shutdownTimeout how long a node that is shutting down waits for its replies to the
+ *     requests that it has already received
  * @param maxPending the maximum number of requests in flight. The limit applies separately to
  *     requests to other nodes and to requests from other nodes
- * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
- *     and send requests
+ * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce the peers
+ *     (group members) that they run, and may send requests
  */
 public record NodeSettings(
     Duration pingInterval,
@@ -28,8 +30,10 @@ public record NodeSettings(
     int maxPending,
     boolean acceptNewcomers) {
   /**
-   * How long a heartbeat, or the reply to one, waits for those of other groups to the same node. It
-   * is one tick of Pekko's scheduler. Leases are shortened by up to twice this time.
+   * How long a heartbeat or a heartbeat reply is delayed, so that it can share one message with the
+   * heartbeats and replies that other groups send to the same node. The value is one tick of
+   * Pekko's scheduler. Because both the heartbeat and its reply may be delayed, a leader's lease is
+   * effectively shortened by up to twice this time.
    */
   public static final Duration HEARTBEAT_WAIT = Duration.ofMillis(10);
 
@@ -56,7 +60,10 @@ public record NodeSettings(
   }
 
   /**
-   * @throws IllegalArgumentException when a heartbeat would wait for more than half of its interval
+   * Checks that a group's heartbeat interval is long enough for its heartbeats to be delayed by
+   * {@link #HEARTBEAT_WAIT}.
+   *
+   * @throws IllegalArgumentException if the delay would be more than half of the heartbeat interval
    */
   public static void requireSupportedHeartbeats(Duration heartbeatInterval) {
     var min = HEARTBEAT_WAIT.multipliedBy(2);

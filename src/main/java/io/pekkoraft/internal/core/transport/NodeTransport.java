@@ -10,8 +10,12 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
 /**
- * Sends messages to other nodes and receives theirs. Messages may be lost, delayed, duplicated or
- * reordered, but arrive unchanged. Thread-safe.
+ * Sends messages to other nodes and receives messages from them. {@code RaftNode} uses one
+ * transport for the traffic of all Raft groups in an actor system. The production implementation is
+ * {@code TcpTransport}; simulations and tests can substitute their own.
+ *
+ * <p>Messages may be lost, delayed, duplicated or reordered, but their content arrives unchanged.
+ * Implementations must be thread-safe.
  */
 public interface NodeTransport {
   /**
@@ -20,62 +24,75 @@ public interface NodeTransport {
    */
   int MAX_OVERHEAD_BYTES = 32 * 1024;
 
-  /** The setting that limits the size of a message. */
+  /** The path of the setting that limits the size of a message, for use in error messages. */
   String MAX_FRAME_SIZE = "pekko-raft.node.tcp.max-frame-size";
 
   /**
-   * Receives the messages and failures of a transport, on any thread. It must neither block nor
-   * throw.
+   * The callbacks through which a transport reports received messages and failures. The methods may
+   * be called on any thread, and must neither block nor throw.
    */
   interface Listener {
-    /** Another node has sent a message. */
+    /** Called for each message that arrives from another node. */
     void received(NodeMessage message);
 
     /**
-     * A message could not be read, or a connection was closed because its sender or its data is not
-     * valid.
+     * Called when a message could not be deserialized, or when a connection was closed because its
+     * sender or its data was invalid.
      */
     void malformed(String from, Throwable cause);
 
-    /** The process of a node is not running. May be called repeatedly. */
+    /**
+     * Called when the transport detects that the process of another node is not running. This
+     * method may be called repeatedly for the same node.
+     */
     void processEnded(Address node);
 
     /**
-     * A message was dropped before it left this node, because the send queue was full or there was
-     * no connection.
+     * Called when a message was dropped before it left this node, because the send queue was full
+     * or there was no connection.
      */
     void notSent(Address to, NodeMessage message);
   }
 
-  /** Starts to receive messages. Must be called once, before the first {@link #send}. */
+  /**
+   * Starts receiving messages and passing them to {@code listener}. This method must be called
+   * exactly once, before the first {@link #send}.
+   */
   void start(Listener listener);
 
-  /** The address of this node. */
+  /** Returns the address of this node, as a string. */
   String self();
 
-  /** The uid of this node, which changes with each start. */
+  /**
+   * Returns the uid of this node. The uid changes each time the node starts, which lets other nodes
+   * detect a restart.
+   */
   long uid();
 
-  /** The maximum size of a message, with its headers. */
+  /** Returns the maximum size of a message in bytes, including its headers. */
   int maxFrameBytes();
 
   /**
    * Sends a message without waiting for a reply.
    *
-   * @param bytes the approximate size of the content; 0 for small messages such as heartbeats and
-   *     votes, which may overtake the messages of other groups. A ping with a size does not
-   *     overtake requests
+   * @param bytes the approximate size of the message's content, which also determines its priority.
+   *     Pass 0 for a small, urgent message such as a heartbeat or a vote, which may then overtake
+   *     the queued messages of other groups. A ping with a size above 0 is queued behind earlier
+   *     requests instead of overtaking them
    */
   void send(Address node, NodeMessage message, int bytes);
 
-  /** Whether there is a connection to the node; true if the transport does not know. */
+  /**
+   * Returns true if there is a connection to the node, or if the transport does not track
+   * connections.
+   */
   default boolean isConnected(Address node) {
     return true;
   }
 
   /**
-   * Replaces the connection to a node. Called when the node has become unreachable, because the
-   * connection may be broken.
+   * Replaces the connection to a node. This method is called when the node has become unreachable,
+   * because the existing connection may be broken.
    */
   void reconnect(Address node);
 
@@ -85,24 +102,30 @@ public interface NodeTransport {
    */
   default void disconnect() {}
 
-  /** Whether processes of other machines can connect without a certificate. */
+  /**
+   * Returns true if processes on other machines can connect to this transport without presenting a
+   * certificate.
+   */
   default boolean isOpenToAnyone() {
     return false;
   }
 
-  /** When this node's certificate expires; empty without TLS, or if unknown. May block. */
+  /**
+   * Returns the time at which this node's TLS certificate expires, or empty if TLS is off or the
+   * time is unknown. This method may block.
+   */
   default Optional<Instant> certificateExpiry() {
     return Optional.empty();
   }
 
-  /** The maximum size of the content of a message. */
+  /** Returns the maximum size of a message's content in bytes, which excludes the headers. */
   default int maxContentBytes() {
     return maxFrameBytes() - MAX_OVERHEAD_BYTES;
   }
 
   /**
-   * The approximate size of a message's content in bytes, for {@link #send}. A snapshot chunk
-   * always counts as large, so that it does not delay heartbeats.
+   * Returns the approximate size of a Raft message's content in bytes, as the argument for {@link
+   * #send}. A snapshot chunk always counts as large, so that it does not delay heartbeats.
    */
   default int sizeOf(PeerMessage message) {
     if (message instanceof AppendEntries append) {
@@ -111,7 +134,10 @@ public interface NodeTransport {
     return message instanceof InstallSnapshot ? maxFrameBytes() : 0;
   }
 
-  /** The error for content of this size if it is too large for a message; otherwise empty. */
+  /**
+   * Returns the error to report if content of the given size does not fit into a message, or empty
+   * if the content fits.
+   */
   default Optional<RaftException> errorIfTooLarge(int bytes) {
     return bytes <= maxContentBytes()
         ? Optional.empty()

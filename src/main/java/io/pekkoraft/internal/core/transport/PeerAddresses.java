@@ -16,11 +16,24 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * Tells on which node each peer runs, and which nodes may send messages to this one. The address of
- * a peer comes from its group's {@link PeerLocator}. If the locator does not list the peer, the
- * address comes from an announcement of the peer's node, or else from another node of the group
- * that has named the peer as a member. The node of such a discovered member may send only messages
- * that concern its group.
+ * Maps each peer (a member of a Raft group) to the node on which it runs, and determines which
+ * nodes may send messages to this node. {@code RaftNode} uses this class to address outbound
+ * messages and to validate inbound messages.
+ *
+ * <p>The address of a peer comes from one of three sources, in this order of precedence:
+ *
+ * <ul>
+ *   <li>A <em>listed</em> peer is known to the {@link PeerLocator} of its group.
+ *   <li>An <em>announced</em> peer was reported by its own node. Announcements are accepted only if
+ *       {@code pekko-raft.node.accept-newcomers} is on.
+ *   <li>A <em>discovered</em> member was reported by another node of the group (see {@code
+ *       PeerDiscovery}). The node of a discovered member may send only messages that concern that
+ *       group.
+ * </ul>
+ *
+ * <p>A locator can also list <em>clients</em>: nodes that may send requests even if they run no
+ * peers. A client becomes <em>active</em> with its first message, and from then on is among the
+ * nodes that the failure detector pings.
  */
 public final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();
@@ -38,7 +51,10 @@ public final class PeerAddresses {
   /** The nodes of discovered members, keyed by address string. */
   private volatile Map<String, Address> discoveredNodes = Map.of();
 
-  /** The locators of all groups, without duplicates: thousands of groups may share one. */
+  /**
+   * The locators of all groups. Duplicates are removed because thousands of groups may share one
+   * locator.
+   */
   private volatile Set<PeerLocator> locators = Set.of();
 
   /** The nodes that may send requests even if they run no peers, keyed by address string. */
@@ -84,17 +100,21 @@ public final class PeerAddresses {
     return locator != null && locator.of(group, peer).isEmpty();
   }
 
-  /** Whether the peer has no node yet, has this one, or has one that is unreachable. */
+  /**
+   * Returns true if {@code node} may be recorded as the peer's node. This is the case if no node is
+   * known for the peer, if the known node is {@code node}, or if the known node is unreachable.
+   */
   private boolean mayRunOn(
       String group, PeerId peer, Address node, Predicate<Address> isReachable) {
     return of(group, peer).filter(known -> !known.equals(node)).filter(isReachable).isEmpty();
   }
 
   /**
-   * Records the node of a member that another node of the group has named. The locator's address
-   * and a reachable one are never replaced.
+   * Records the address of a discovered member, as reported by another node of the group. The
+   * report is ignored if the locator lists the peer, if the peer is known to run on a different
+   * node that is reachable, or if the group already has the maximum number of discovered members.
    *
-   * @return whether the node of the peer has changed
+   * @return true if the address of the peer has changed
    */
   public boolean recordMember(
       String group, PeerId peer, Address node, Predicate<Address> isReachable) {
@@ -109,8 +129,9 @@ public final class PeerAddresses {
   }
 
   /**
-   * Forgets the discovered peers that are neither members nor reachable. They do not expire with
-   * time, because this node must find the group again after an outage of any length.
+   * Removes the discovered peers of a group that are not in {@code members} and whose nodes are
+   * unreachable. Discovered peers do not expire with time, because this node must be able to find
+   * the group again after an outage of any length.
    */
   public void forgetFormerMembers(
       String group, Set<PeerId> members, Predicate<Address> isReachable) {
@@ -122,7 +143,10 @@ public final class PeerAddresses {
     }
   }
 
-  /** The node with this address string, if it runs a discovered member of any group. */
+  /**
+   * Returns the node with the given address string, or empty if that node runs no discovered member
+   * of any group.
+   */
   public Optional<Address> discoveredNode(String address) {
     return Optional.ofNullable(discoveredNodes.get(address));
   }
@@ -132,10 +156,10 @@ public final class PeerAddresses {
   }
 
   /**
-   * Records the node of an announced peer that the locator does not list. A node that is already
-   * recorded for the peer is replaced only if it is unreachable.
+   * Records that a node has announced a peer that the group's locator does not list. If a different
+   * node is already recorded for the peer, that node is replaced only if it is unreachable.
    *
-   * @return whether the node of the peer has changed
+   * @return true if the announcement was recorded as a new or changed address of the peer
    */
   public boolean recordAnnouncement(
       String group, PeerId peer, Address node, Predicate<Address> isReachable) {
@@ -157,7 +181,9 @@ public final class PeerAddresses {
     return isAccepted;
   }
 
-  /** Forgets the peers that were not announced since the last call. */
+  /**
+   * Removes the announced peers whose announcement has not been repeated since the previous call.
+   */
   public void forgetSilentPeers() {
     announced.keySet().retainAll(recentlyAnnounced);
     recentlyAnnounced.clear();
@@ -178,7 +204,7 @@ public final class PeerAddresses {
     return locator != null && locator.isMoving(group, peer);
   }
 
-  /** The peers of a group that its locator lists, or that were announced or discovered. */
+  /** Returns all known peers of a group, whether listed, announced or discovered. */
   public SortedSet<PeerId> peersOf(String group) {
     var peers = new TreeSet<>(discoveredIn(group).keySet());
     announced.keySet().stream()
@@ -189,7 +215,9 @@ public final class PeerAddresses {
     return peers;
   }
 
-  /** All nodes of known peers, and the active clients, as of the last {@link #refresh}. */
+  /**
+   * Returns the nodes of all known peers, and the active clients, as of the last {@link #refresh}.
+   */
   public Collection<Address> nodes() {
     return Stream.concat(nodes.values().stream(), discoveredNodes.values().stream())
         .distinct()
@@ -197,8 +225,9 @@ public final class PeerAddresses {
   }
 
   /**
-   * The node with this address string; empty unless the node runs a listed or announced peer, or is
-   * an allowed client.
+   * Returns the node with the given address string, or empty unless that node runs a listed or
+   * announced peer or is an allowed client. As a side effect, an allowed client becomes active, so
+   * that {@link #nodes()} includes it.
    */
   public Optional<Address> node(String address) {
     return Optional.ofNullable(nodes.get(address)).or(() -> admitClient(address));
@@ -213,9 +242,10 @@ public final class PeerAddresses {
   }
 
   /**
-   * Updates the cached nodes from the locators. They are cached because asking the locators for
-   * each message would take too long. Synchronized, so that the result of an earlier call does not
-   * replace that of a later one.
+   * Rebuilds the cached sets of nodes from the locators and from the announced and discovered
+   * peers. The nodes are cached because querying the locators for each message would be too slow.
+   * This method is synchronized so that the result of an earlier call cannot overwrite the result
+   * of a later call.
    */
   public synchronized void refresh() {
     var clients = new HashMap<String, Address>();
@@ -231,13 +261,18 @@ public final class PeerAddresses {
     activeClients.removeIf(client -> !clients.containsKey(client.toString()));
     addByString(peerNodes, announced.values());
     addByString(peerNodes, activeClients);
-    // These are no immutable maps, whose order differs between JVMs, so that simulations replay.
+    // Do not copy these maps into immutable maps. The iteration order of an immutable map differs
+    // between JVM runs, so a simulation could not be replayed.
     allowedClients = clients;
     discoveredNodes = memberNodes;
     nodes = peerNodes;
   }
 
-  /** Uses a plain loop, because it runs ten times a second, and too rarely to be compiled soon. */
+  /**
+   * Adds addresses to {@code index}, keyed by their string form. This method uses a plain loop
+   * because it runs about ten times a second: often enough for its cost to matter, but too rarely
+   * for the JIT compiler to optimize it soon.
+   */
   private static void addByString(Map<String, Address> index, Collection<Address> addresses) {
     for (var address : addresses) {
       index.put(address.toString(), address);

@@ -7,43 +7,60 @@ import java.util.Set;
 import java.util.SortedSet;
 import org.apache.pekko.actor.Address;
 
-/** Tells on which node each peer runs. Must be thread-safe and must not block. */
+/**
+ * Finds the node on which each peer (member of a Raft group) runs. {@link PeerAddresses} consults
+ * the locator of a group to address outbound messages and to validate the senders of inbound
+ * messages.
+ *
+ * <p>A locator is either a fixed map that the application supplies, or is backed by the placement
+ * table, in which the library records where it has placed each group in a cluster. Several groups
+ * may share one locator. Implementations must be thread-safe and must not block.
+ */
 public interface PeerLocator {
-  /** The node on which {@code peer} of {@code group} runs; empty if it is unknown. */
+  /**
+   * Returns the node on which {@code peer} of {@code group} runs, or empty if the node is unknown.
+   */
   Optional<Address> of(String group, PeerId peer);
 
-  /** The group's peers, as far as this locator knows them. */
+  /** Returns the peers of the group that this locator lists. */
   default SortedSet<PeerId> peers(String group) {
     return PeerId.setOf();
   }
 
-  /** Whether the peer is being added to its group, is being removed from it, or was removed. */
+  /**
+   * Returns true if the peer is being added to its group, is being removed from the group, or has
+   * been removed.
+   */
   default boolean isMoving(String group, PeerId peer) {
     return false;
   }
 
-  /** Whether no request depends on the group, because it does not serve yet, or no longer. */
+  /**
+   * Returns true if no request depends on the group, because the group does not serve requests yet
+   * or no longer serves them. The node's health checks ignore such a group.
+   */
   default boolean isInactive(String group) {
     return false;
   }
 
   /**
-   * Whether a readiness condition of its own decides what an unreachable quorum of these groups
-   * means for the node.
+   * Returns true if the groups of this locator have a dedicated readiness check, which decides
+   * whether an unreachable quorum makes this node not ready. The general health check of each peer
+   * then leaves that decision to the dedicated check.
    */
   default boolean checksQuorums() {
     return false;
   }
 
-  /** The nodes that may run peers. */
+  /** Returns all nodes that may run peers. */
   Set<Address> nodes();
 
-  /** Nodes that may send requests to this one even if they run no peers. */
+  /** Returns the nodes that may send requests to this node even if they run no peers. */
   default Set<Address> clients() {
     return Set.of();
   }
 
-  /** A locator with a fixed node for each peer id, the same in all groups. */
+  /** Returns a locator that maps each peer id to a fixed node, regardless of the group. */
   static PeerLocator of(Map<PeerId, Address> nodes) {
     var nodesByPeer = Map.copyOf(nodes);
     var allNodes = Set.copyOf(nodesByPeer.values());

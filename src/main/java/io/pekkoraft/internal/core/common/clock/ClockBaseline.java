@@ -8,61 +8,83 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Detects jumps of the cluster time, and decides when to accept one. Read {@link ClusterClock}
- * first.
+ * Detects jumps of the cluster time, which is the wall-clock time that a majority of the nodes
+ * confirms, and decides when to accept a jump. This class is a part of {@link ClusterClock}, whose
+ * comment describes the overall design.
  *
  * <p>While time passes normally, the cluster time minus the monotonic clock is constant. That
- * difference is its <em>origin</em>, and the <em>baseline</em> is the origin that the node has
- * accepted. If the two differ by more than 400 ms, the cluster time has jumped.
+ * difference is called the <em>origin</em> of the cluster time, and the <em>baseline</em> is the
+ * origin that the node has accepted. If the current origin differs from the baseline by more than
+ * 400 ms, the cluster time has jumped, and clock readings are not <em>trusted</em>.
  *
- * <p>A jump is either a fault or the correction of an earlier fault, and both look the same.
- * Accepting it at once would let a short fault do lasting harm. Never accepting it would keep a
- * wrong time forever. So the new origin is only a <em>candidate</em> until it has lasted for 15
- * minutes. For example, all clocks jump three hours ahead at 10:00:
+ * <p>A jump is either a fault or the correction of an earlier fault, and the two look the same.
+ * Accepting a jump immediately would let a short fault do lasting harm. Never accepting it would
+ * keep a wrong time forever. The new origin is therefore only a <em>candidate</em> until it has
+ * lasted for the <em>settling time</em> of 15 minutes. For example, suppose that all clocks jump
+ * three hours ahead at 10:00:
  *
  * <ul>
- *   <li>If they are set back at 10:05, the candidate is dropped. No wrong reading was trusted.
+ *   <li>If the clocks are set back at 10:05, the candidate is dropped. No wrong reading was
+ *       trusted.
  *   <li>Otherwise the candidate becomes the baseline at 10:15, and the readings from 13:15 on are
  *       trusted.
  *   <li>If the clocks are then set back at 11:00, they match the previous baseline, which is
- *       trusted again at once. The readings from 13:15 to 14:00 are <em>revoked</em>.
+ *       immediately trusted again. The readings from 13:15 to 14:00 are <em>revoked</em>, that is,
+ *       recorded as wrong although they were trusted at the time.
  * </ul>
  *
- * <p>Nothing is stored on disk, because a monotonic clock ends with its process. Instead, the nodes
- * exchange their {@link State}, so a restarted node continues with what the others know.
+ * <p>Nothing is stored on disk, because the values of a monotonic clock are meaningless after the
+ * process exits. Instead, the nodes exchange their {@link State}, so a restarted node adopts the
+ * baseline of the other nodes.
  *
- * <p>Numbers are microseconds, and {@code now} is always the monotonic clock. Not thread-safe.
+ * <p>All times are in microseconds, and a parameter named {@code now} is always a reading of the
+ * monotonic clock. Not thread-safe.
  */
 public final class ClockBaseline {
   private static final long SETTLING_MICROS = ClusterClock.SETTLING_TIME.toNanos() / 1000;
 
-  /** Empty until there is a cluster time, or another node reports a baseline. Never empty again. */
+  /**
+   * The baseline that this node has accepted. It is empty until there is a cluster time or another
+   * node reports a baseline, and never becomes empty again.
+   */
   private Optional<Baseline> current = Optional.empty();
 
   /** The baseline before the last accepted jump, to which the clocks may still return. */
   private Optional<Baseline> previous = Optional.empty();
 
-  /** The origin to which the cluster time has jumped. Always empty while the time is trusted. */
+  /**
+   * The origin to which the cluster time has jumped, while that jump has not been accepted yet.
+   * Always empty while the time is trusted.
+   */
   private Optional<Baseline> candidate = Optional.empty();
 
-  /** The latest revocation that this node has made or heard of. */
+  /**
+   * The latest range of revoked readings that this node has determined itself or has received from
+   * another node.
+   */
   private Optional<Revocation> revocation = Optional.empty();
 
-  /** The baseline time up to which readings may have been trusted. A revocation ends there. */
+  /**
+   * The latest time, according to the current baseline, at which a reading may have been trusted.
+   * If the baseline is revoked, this value determines the end of the revoked range.
+   */
   private long trustedUntil;
 
-  /** The result of the last {@link #update}. */
+  /** Whether the last call of {@link #update} found the cluster time to be trusted. */
   private boolean isTrusted;
 
   /**
-   * An origin with its history. The three times are counted by this baseline, since 1970.
+   * An origin of the cluster time, together with its history. The three timestamps are in
+   * microseconds since 1970, as measured by this baseline.
    *
-   * @param origin is added to the monotonic clock to get the time
-   * @param observedSince when a node first saw this origin. Nodes that agree take the earliest
-   *     value, so it also identifies the baseline among them
-   * @param trustedSince when its settling time ends. The first baseline after a start has none
-   * @param start equal to {@code observedSince}, unless the clocks have left this baseline for
-   *     another and returned: then the time of that return
+   * @param origin the value to add to the monotonic clock to obtain the time
+   * @param observedSince when any node first observed this origin. Nodes that agree on the origin
+   *     adopt the earliest value, so the value also identifies the baseline across nodes
+   * @param trustedSince when the settling time of this baseline is over. The first baseline after a
+   *     start has no settling time and is trusted immediately
+   * @param start when the current period of this baseline started. This equals {@code
+   *     observedSince}, unless the clocks have switched to another baseline and later returned, in
+   *     which case it is the time of the return
    */
   public record Baseline(
       @JsonProperty("offset") long origin,
@@ -86,7 +108,8 @@ public final class ClockBaseline {
     }
 
     /**
-     * Takes over the history of another node that has seen the same origin for at least as long.
+     * Returns this baseline with the history of another node's baseline merged in, if that node has
+     * observed the same origin for at least as long. Otherwise returns this baseline unchanged.
      */
     Baseline mergedWith(Optional<Baseline> other) {
       return other
@@ -103,10 +126,10 @@ public final class ClockBaseline {
   }
 
   /**
-   * A revoked range, as the nodes pass it on.
+   * A range of revoked clock readings, in the form in which the nodes exchange it.
    *
-   * @param number rises with each revocation. The ranges hold wrong times, so they can't tell which
-   *     is the latest
+   * @param number a sequence number that increases with each revocation. It is needed to determine
+   *     the latest revocation, because the ranges themselves consist of wrong times
    */
   public record Revocation(long number, @JsonProperty("stretch") RevokedRange range) {
     Revocation mergedWith(Revocation other) {
@@ -121,7 +144,7 @@ public final class ClockBaseline {
     }
   }
 
-  /** The fields of this class that a node reports to the others. */
+  /** The part of a {@link ClockBaseline} that a node reports to the other nodes. */
   public record State(
       @JsonProperty("line") Optional<Baseline> current,
       Optional<Baseline> previous,
@@ -130,7 +153,10 @@ public final class ClockBaseline {
     static final State NONE =
         new State(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
-    /** Converts all origins to another clock, by adding the difference between the two. */
+    /**
+     * Returns this state with {@code by} added to all origins. This converts the origins from one
+     * reference clock to another, given the difference between the two clocks.
+     */
     State shifted(long by) {
       return new State(
           current.map(it -> it.withOrigin(it.origin + by)),
@@ -159,9 +185,11 @@ public final class ClockBaseline {
   }
 
   /**
-   * Takes the latest measurements, and returns whether the time is trusted.
+   * Updates the baseline with the latest measurements, and returns whether the cluster time is
+   * trusted.
    *
-   * @param clusterOrigin the origin of the cluster time; empty if no majority agrees
+   * @param clusterOrigin the origin of the cluster time, or empty if no majority of the clocks
+   *     agrees
    * @param others the states of the other nodes, converted to this node's monotonic clock
    */
   boolean update(long now, OptionalLong clusterOrigin, List<State> others) {
@@ -171,7 +199,8 @@ public final class ClockBaseline {
             .sorted(Comparator.comparingLong(it -> -it.age(now)))
             .toList();
     if (current.isEmpty()) {
-      // The others come first: they may have seen a jump that happened before this node started.
+      // Prefer the baseline of another node to the current cluster time, because the other nodes
+      // may have observed a jump that happened before this node started.
       current = oldestFirst.stream().findFirst();
       if (current.isEmpty() && clusterOrigin.isPresent()) {
         var time = now + clusterOrigin.getAsLong();
@@ -188,7 +217,8 @@ public final class ClockBaseline {
     }
     isTrusted = clusterOrigin.isPresent() && matches(clusterOrigin.getAsLong());
     if (isTrusted) {
-      // Follows drift, and the small corrections of NTP.
+      // Adjust the baseline to the cluster time, so that it follows clock drift and the small
+      // corrections of NTP.
       current = current.map(it -> it.withOrigin(clusterOrigin.getAsLong()));
       candidate = Optional.empty();
       trustedUntil = now + clusterOrigin.getAsLong();
@@ -198,14 +228,16 @@ public final class ClockBaseline {
   }
 
   /**
-   * Updates the candidate after a jump, and returns the baseline to switch to, if there is one yet.
-   * That is the first of these that matches the cluster time:
+   * Updates the candidate after a jump, and returns the baseline to switch to, or empty if the jump
+   * cannot be accepted yet. The result is the first of the following baselines that matches the
+   * cluster time:
    *
    * <ol>
    *   <li>the previous baseline;
-   *   <li>the baseline of another node, if it is at least as old as this node's or as the settling
-   *       time, or is the very one that this node had before it was suspended;
-   *   <li>the candidate, once its settling time has ended.
+   *   <li>the baseline of another node, if it is at least as old as this node's baseline or as the
+   *       settling time, or if it is the same baseline that this node had before its machine was
+   *       suspended;
+   *   <li>the candidate, once its settling time has passed.
    * </ol>
    */
   private Optional<Baseline> replacement(
@@ -221,7 +253,8 @@ public final class ClockBaseline {
       settling = settling.mergedWith(other.candidate());
     }
     candidate = Optional.of(settling);
-    // Nodes that have just started with wrong clocks must not convince one that saw the jump.
+    // Ignore recently created baselines of other nodes. Nodes that have just started with wrong
+    // clocks must not overrule a node that observed the jump.
     var established =
         oldestFirst.stream()
             .filter(it -> it.matches(clusterOrigin))
@@ -242,19 +275,22 @@ public final class ClockBaseline {
     current = Optional.of(next);
     previous = Optional.empty();
     if (next.observedSince() == old.observedSince()) {
-      return; // It is the same baseline: only this node's monotonic clock has stood still.
+      return; // The baseline is the same, and only this node's monotonic clock was paused.
     }
     if (next.age(now) <= old.age(now)) {
-      previous = Optional.of(old); // The jump is accepted, but the clocks may still return.
+      // Keep the old baseline, because the clocks may still return to it.
+      previous = Optional.of(old);
     } else {
-      // The clocks have returned to an older baseline, so the one in between was wrong.
+      // The clocks have returned to an older baseline, so the baseline that was used in between was
+      // wrong. Revoke its readings.
       current = Optional.of(next.restartedAt(now));
       revoke(old);
     }
   }
 
   /**
-   * Revokes the readings of a baseline. If another node has done so already, the two ranges merge.
+   * Records that the readings that were trusted under the baseline {@code old} were wrong. If
+   * another node has already revoked the same baseline, the two ranges are merged.
    */
   private void revoke(Baseline old) {
     var skew = ClusterClock.MAX_SKEW.toMillis();

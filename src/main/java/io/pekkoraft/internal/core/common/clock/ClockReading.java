@@ -3,11 +3,12 @@ package io.pekkoraft.internal.core.common.clock;
 import java.time.Instant;
 
 /**
- * A timestamp from a {@link ClusterClock}.
+ * A timestamp from a {@link ClusterClock}, together with whether it can be trusted.
  *
- * @param millis since 1970
- * @param isTrusted whether a majority of the clocks confirms it, and they have not just jumped. It
- *     is then within {@link ClusterClock#MAX_SKEW} of all other trusted readings of that moment
+ * @param millis the time in milliseconds since 1970
+ * @param isTrusted whether a majority of the nodes' clocks confirms the time, and those clocks have
+ *     not recently jumped. A trusted reading is within {@link ClusterClock#MAX_SKEW} of all other
+ *     trusted readings that are taken at the same moment
  */
 public record ClockReading(long millis, boolean isTrusted) {
   public Instant instant() {

@@ -17,33 +17,35 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Tells a node what time it is, and whether that time can be trusted.
+ * Provides a node with the current wall-clock time, and determines whether that time can be
+ * trusted.
  *
- * <p>Raft needs no wall clock, but the event store does. It gives events timestamps and offsets,
- * restores to a point in time, expires old backups, and erases deleted data by a deadline.
+ * <p>Raft needs no wall clock, but the event store (the replicated journal) does. It assigns
+ * timestamps and time-based offsets to events, restores to a point in time, expires old backups,
+ * and erases deleted data by a deadline.
  *
- * <p>The machine's wall clock is not good enough for that. If it were a year ahead for only a few
- * seconds, the archive would delete its backups as expired, and the offsets, which never go back,
- * would stay a year ahead. The monotonic clock does not jump, but it does not know the date. So
- * this class checks the wall clock twice:
+ * <p>The machine's wall clock is not reliable enough for that. If it were a year ahead for only a
+ * few seconds, backups would be deleted as expired, and the offsets, which never decrease, would
+ * stay a year ahead. The monotonic clock does not jump, but it does not provide the date. This
+ * class therefore checks the wall clock in two ways:
  *
  * <ol>
  *   <li><b>Against the other nodes.</b> The nodes that store data are the <em>time sources</em>,
- *       and each node asks them for their wall clocks about once a second. The <em>cluster
- *       time</em> is this node's own wall clock if a majority of the sources is within 400 ms of
- *       it. Otherwise it is the median of the sources, if a majority is within 400 ms of that.
- *       Otherwise there is none. This overrules a minority of wrong clocks.
+ *       and each node requests their wall clocks about once a second. The <em>cluster time</em> is
+ *       this node's own wall clock if a majority of the sources is within 400 ms of it. Otherwise
+ *       it is the median of the sources, if a majority is within 400 ms of the median. Otherwise
+ *       there is no cluster time. This check overrules a minority of wrong clocks.
  *   <li><b>Against the monotonic clock.</b> Most clocks may jump together, for example after a
- *       fault of their NTP server, and a single JVM has no other node to ask. So {@link
- *       ClockBaseline} continues the earlier cluster time with the monotonic clock. The result is
- *       the <em>baseline time</em>. It follows a jump only when the new time has lasted for 15
+ *       fault of their NTP server, and a single JVM has no other node to ask. {@link ClockBaseline}
+ *       therefore extrapolates the earlier cluster time with the monotonic clock. The result is the
+ *       <em>baseline time</em>, which follows a jump only after the new time has lasted for 15
  *       minutes.
  * </ol>
  *
- * <p>A reading is <em>trusted</em> if there is a cluster time, and it matches the baseline time.
- * Otherwise it is <em>uncertain</em>. Timestamps use the cluster time. Offsets, and other things
- * that can't be taken back, use the baseline time or require a trusted reading. For example, node A
- * of three nodes reads:
+ * <p>A reading is <em>trusted</em> if there is a cluster time and it matches the baseline time.
+ * Otherwise the reading is <em>uncertain</em>. Timestamps use the cluster time. Offsets, and other
+ * decisions that cannot be undone, use the baseline time or require a trusted reading. For example,
+ * node A in a cluster of three nodes reads these values:
  *
  * <pre>
  * true time   clock of A, B, C      cluster time   baseline time   trusted
@@ -55,41 +57,59 @@ import org.apache.pekko.actor.typed.Extension;
  * </pre>
  *
  * <p>If all nodes start together with the same wrong time, both checks pass, and the wrong time is
- * trusted. docs/internals/decisions/cluster.md lists these limits.
+ * trusted. docs/internals/decisions/cluster.md lists such limitations.
  *
- * <p>To compare clocks that were read at different moments, the code represents each by its
+ * <p>To compare clocks that were read at different moments, the code represents each clock by its
  * <em>origin</em>: its time minus this node's monotonic clock. The origin stays constant while a
- * clock runs normally, and changes when it jumps. Numbers are microseconds unless their names say
- * otherwise.
+ * clock runs normally, and changes when the clock jumps. Times are in microseconds unless their
+ * names indicate another unit.
  *
- * <p>The class has no I/O and no timers. {@code ClockExchange} carries its messages, in the pattern
- * {@code sent = a.nanoTime(); report = b.report(); a.receive("b", sent, report)}. Thread-safe.
+ * <p>The class performs no I/O and has no timers. {@code ClockExchange} carries its messages
+ * between nodes, in the pattern {@code sent = a.nanoTime(); report = b.report(); a.receive("b",
+ * sent, report)}. Thread-safe.
  */
 public final class ClusterClock implements Extension {
-  /** Trusted readings of one moment differ by less than this, on all nodes. */
+  /**
+   * The bound on the difference between trusted readings that are taken at the same moment on any
+   * two nodes.
+   */
   public static final Duration MAX_SKEW = Duration.ofSeconds(1);
 
-  /** After a jump, the cluster time is trusted again once it has run this long without another. */
+  /**
+   * How long the cluster time must run without a further jump before a jump is accepted and the
+   * time is trusted again.
+   */
   public static final Duration SETTLING_TIME = Duration.ofMinutes(15);
 
   /**
-   * Two clocks agree if they differ by at most this. Any two majorities share a clock, so the
-   * cluster times of two nodes differ by at most twice this, which is below {@link #MAX_SKEW}.
+   * The maximum difference at which two clocks are considered to agree. Any two majorities have a
+   * clock in common, so the cluster times of two nodes differ by at most twice this value, which is
+   * below {@link #MAX_SKEW}.
    */
   static final long TOLERANCE_MICROS = 400_000;
 
-  /** Older samples are dropped, because the monotonic clocks of two machines drift apart. */
+  /**
+   * The age at which a measurement of another node's clock is discarded. Old measurements become
+   * inaccurate, because the monotonic clocks of two machines drift apart.
+   */
   static final Duration MAX_SAMPLE_AGE = Duration.ofMinutes(1);
 
-  /** For how long readings reuse a {@link Decision}, unless the wall clock jumps. */
+  /**
+   * How long clock readings reuse a cached {@link Decision}. A jump of the wall clock causes a new
+   * decision immediately.
+   */
   private static final long MAX_DECISION_AGE_MICROS = 100_000;
 
-  /** For tests: the {@link #shiftWallClock} with which a node starts. */
+  /**
+   * The name of a setting for tests, which gives the initial {@linkplain #shiftWallClock shift} of
+   * a node's wall clock.
+   */
   private static final String SHIFT_SETTING = "pekko-raft-clock-shift";
 
   /**
-   * The two local clocks are read one after the other, so a smaller change of the origin is no
-   * jump.
+   * The largest change of the wall clock's origin that is treated as measurement noise rather than
+   * as a jump. The noise arises because the wall clock and the monotonic clock are read one after
+   * the other.
    */
   private static final long NOISE_MICROS = 1000;
 
@@ -100,24 +120,28 @@ public final class ClusterClock implements Extension {
   private final LongSupplier wallMicros;
   private final LongSupplier nanoTime;
 
-  /** Is added to the wall clock; 0 except in tests. */
+  /** An artificial error that is added to the wall clock. It is 0 except in tests. */
   private volatile long shiftMicros;
 
   /**
-   * The latest result of {@link #decide}. Each write reads the time, mostly from here without a
-   * lock.
+   * The cached result of the latest call of {@link #decide}. Every write to the event store reads
+   * the time, and the cache lets most of those reads avoid the lock.
    */
   private volatile Decision decision;
 
-  // The remaining fields are guarded by this.
+  // The remaining fields are guarded by the monitor of this object.
 
   private final ClockBaseline baseline = new ClockBaseline();
 
-  /** The most useful recent reply of each source. All keys are in {@link #otherSources}. */
+  /**
+   * The most useful recent measurement of each time source's clock, by source name. All keys are in
+   * {@link #otherSources}.
+   */
   private final Map<String, Sample> samples = new HashMap<>();
 
   /**
-   * The time sources besides this node. Those that are down still count for the size of a majority.
+   * The names of the time sources other than this node. Sources that are down still count when the
+   * size of a majority is computed.
    */
   private Set<String> otherSources = Set.of();
 
@@ -125,45 +149,61 @@ public final class ClusterClock implements Extension {
   private boolean isSource;
 
   /**
-   * The monotonic time of the last suspected suspension. Replies to earlier requests are ignored.
+   * The monotonic time at which this node last suspected that its machine had been suspended.
+   * Responses to requests that were sent before this time are ignored.
    */
   private long samplesValidFrom = Long.MIN_VALUE;
 
-  /** The monotonic time since which there is no cluster time; meaningless while there is one. */
+  /**
+   * The monotonic time since which no majority of the clocks has agreed, so that there has been no
+   * cluster time. The value is meaningless while there is a cluster time.
+   */
   private long majorityMissedSince;
 
   /**
-   * Timestamps that were trusted, and later proved wrong. For example, all clocks jump a day ahead,
-   * are accepted after 15 minutes, and are then set back. Both bounds are inclusive, and are times
-   * of the wrong clocks. The archive stores this record, so its components keep their names.
+   * A range of timestamps that were trusted when they were read, but later proved to be wrong. This
+   * happens, for example, if all clocks jump a day ahead, the jump is accepted after 15 minutes,
+   * and the clocks are then set back. Both bounds are inclusive, and are times as the wrong clocks
+   * showed them.
+   *
+   * <p>The archive (the continuous backup) stores this record, so its components must not be
+   * renamed.
    */
   public record RevokedRange(long firstMillis, long lastMillis) {}
 
   /**
-   * The reply of a time source.
+   * The response of a time source to another node's request for its clock.
    *
-   * @param baselines the sender's current baseline, its previous one, and the candidate after a
-   *     jump. Their origins are relative to the origin of the sender's wall clock, because its
-   *     monotonic clock means nothing to the receiver
+   * @param baselines the sender's current baseline, its previous baseline, and its candidate after
+   *     a jump (see {@link ClockBaseline}). Their origins are relative to the origin of the
+   *     sender's wall clock, because the sender's monotonic clock is meaningless to the receiver
    */
   public record Report(long wallMicros, @JsonProperty("lines") ClockBaseline.State baselines) {}
 
   /**
-   * A measurement of one wall clock. As in NTP, the source is assumed to have read it in the middle
-   * of the round trip.
+   * A measurement of one node's wall clock. As in NTP, the time source is assumed to have read its
+   * clock in the middle of the round trip.
    *
-   * @param sentAt the monotonic time of the request
+   * @param sentAt the monotonic time at which the request was sent
    * @param origin the source's wall clock minus this node's monotonic clock
-   * @param error by how much the origin may be wrong: half of the round trip
-   * @param baselines those of the source, converted to this node's monotonic clock
+   * @param error the maximum error of {@code origin}, which is half of the round-trip time
+   * @param baselines the baselines that the source reported, converted to this node's monotonic
+   *     clock
    */
   private record Sample(long sentAt, long origin, long error, ClockBaseline.State baselines) {
-    /** Only precise samples count, so that a slow reply never makes a correct clock look wrong. */
+    /**
+     * Returns true if the round trip was short enough for this sample to be used for the cluster
+     * time. Imprecise samples are left out, so that a slow response never makes a correct clock
+     * look wrong.
+     */
     boolean isPrecise() {
       return error <= TOLERANCE_MICROS / 2;
     }
 
-    /** Whether this clock agrees with another origin, even if the whole error is against it. */
+    /**
+     * Returns true if the measured clock agrees with the origin {@code other}, even assuming the
+     * worst-case measurement error.
+     */
     boolean confirms(long other) {
       return Math.abs(origin - other) + error <= TOLERANCE_MICROS;
     }
@@ -174,14 +214,15 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * The result of both checks. It holds corrections instead of times, so that it can be reused, and
-   * so that a correct wall clock is passed on unchanged. {@link Moment} explains the other
-   * components.
+   * The result of checking the wall clock against the other nodes and against the monotonic clock.
+   * It holds corrections instead of absolute times, so that later readings can reuse it, and so
+   * that a correct wall clock is returned unchanged. The components that are not described here are
+   * explained at {@link Moment} and {@link ClusterClock#isInitialized}.
    *
-   * @param madeAt by the monotonic clock
-   * @param wallOrigin the origin of this node's wall clock at that moment
-   * @param clusterCorrection is added to the wall clock to get {@link Moment#micros}
-   * @param baselineCorrection is added to the wall clock to get the baseline time
+   * @param madeAt the monotonic time of the check
+   * @param wallOrigin the origin of this node's wall clock at the time of the check
+   * @param clusterCorrection the value to add to the wall clock to obtain {@link Moment#micros}
+   * @param baselineCorrection the value to add to the wall clock to obtain the baseline time
    */
   private record Decision(
       long madeAt,
@@ -198,16 +239,18 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * All that a node knows about one moment, in microseconds since 1970.
+   * A detailed reading of a {@link ClusterClock}, whose comment defines the cluster time and the
+   * baseline time. All times refer to the same moment, and are in microseconds since 1970.
    *
    * @param wallMicros this node's own wall clock, unchecked
-   * @param micros the cluster time, or the baseline time if there is none
-   * @param baselineMicros the baseline time, or the best guess until there is a baseline
-   * @param baselineStart the baseline time of the start or the jump that has led to the current
-   *     baseline. It identifies the baseline in stored data, and bounds the true time of what was
-   *     written before
-   * @param hasMajority whether there is a cluster time
-   * @param isTrusted whether there is a cluster time, and it matches the baseline time
+   * @param micros the cluster time, or the baseline time if there is no cluster time
+   * @param baselineMicros the baseline time, or the best estimate if the node has no baseline yet
+   * @param baselineStart the baseline time at which the current baseline started, either when the
+   *     nodes started or when the clocks jumped. The value identifies the baseline in stored data,
+   *     and is an upper bound for the true time of the data that was written under earlier
+   *     baselines
+   * @param hasMajority whether a majority of the clocks agrees, so that there is a cluster time
+   * @param isTrusted whether there is a cluster time and it matches the baseline time
    */
   public record Moment(
       long wallMicros,
@@ -225,9 +268,10 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * The clock of a single JVM, which is its own only time source.
+   * Creates the clock for a single JVM, which is its own only time source.
    *
-   * @param wallMicros returns microseconds since 1970, and may jump in both directions
+   * @param wallMicros returns the wall-clock time in microseconds since 1970. The time may jump in
+   *     either direction
    */
   public ClusterClock(LongSupplier wallMicros, LongSupplier nanoTime) {
     this(wallMicros, nanoTime, true);
@@ -240,12 +284,18 @@ public final class ClusterClock implements Extension {
     decide();
   }
 
-  /** A clock that is uncertain until it knows its sources, and has heard a majority of them. */
+  /**
+   * Creates the clock for a cluster node. Its readings are uncertain (not trusted) until its time
+   * sources have been set and a majority of them has confirmed the time.
+   */
   public static ClusterClock ofClusterNode(LongSupplier wallMicros, LongSupplier nanoTime) {
     return new ClusterClock(wallMicros, nanoTime, false);
   }
 
-  /** The clock of a node. It is uncertain until the event store has called {@link #setSources}. */
+  /**
+   * Returns the clock of the given actor system. Its readings are uncertain (not trusted) at least
+   * until {@code ClockExchange} has called {@link #setSources}.
+   */
   public static ClusterClock get(ActorSystem<?> system) {
     return ID.apply(system);
   }
@@ -259,17 +309,23 @@ public final class ClusterClock implements Extension {
     return clock;
   }
 
-  /** For tests: from now on, the wall clock of this node is wrong by so much. */
+  /**
+   * Simulates a wrong wall clock in tests: from now on, {@code shift} is added to every reading of
+   * this node's wall clock.
+   */
   public void shiftWallClock(Duration shift) {
     shiftMicros = shift.toMillis() * 1000;
   }
 
-  /** The time for a timestamp, and whether it is trusted. */
+  /** Returns the current time for use as a timestamp, together with whether it is trusted. */
   public ClockReading read() {
     return now().reading();
   }
 
-  /** The baseline time since 1970, which ignores a jump until {@link #SETTLING_TIME} has passed. */
+  /**
+   * Returns the baseline time in microseconds since 1970. The baseline time ignores a jump of the
+   * clocks until {@link #SETTLING_TIME} has passed.
+   */
   public long baselineMicros() {
     return now().baselineMicros();
   }
@@ -293,9 +349,13 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * The baseline time since which some running node has always had the current baseline; the
-   * present if there is none yet. Monotonic clocks have measured the time since then, so it has
-   * really passed. A rolling restart keeps this value, and a restart of all nodes resets it.
+   * Returns the time since which the current baseline has been continuously observed by at least
+   * one running node, as a baseline time in milliseconds since 1970. Returns the current time if
+   * there is no baseline yet.
+   *
+   * <p>Monotonic clocks have measured the whole period since the returned time, so that period has
+   * really elapsed and is not the effect of a clock jump. A rolling restart preserves the value,
+   * and a restart of all nodes resets it.
    */
   public synchronized long observedSinceMillis() {
     var now = decide();
@@ -303,22 +363,27 @@ public final class ClusterClock implements Extension {
     return Math.floorDiv(baseline.current().map(Baseline::observedSince).orElse(present), 1000);
   }
 
-  /** The latest range of trusted timestamps that this or another running node has found wrong. */
+  /**
+   * Returns the latest range of timestamps that were trusted but that this node or another running
+   * node has since found to be wrong, or empty if no such range is known.
+   */
   public synchronized Optional<RevokedRange> revokedRange() {
     decide();
     return baseline.revokedRange();
   }
 
   /**
-   * Whether the node has a baseline, or has heard a majority of the sources. Until then, {@link
-   * #baselineMicros} may be just its own unchecked wall clock.
+   * Returns true if the node has a baseline, or has received responses from a majority of the time
+   * sources. Until then, {@link #baselineMicros} may be just the node's own unchecked wall clock.
    */
   public boolean isInitialized() {
     return decision.isInitialized();
   }
 
   /**
-   * For how long there has been no cluster time, since the initialization; empty if there is one.
+   * Returns how long there has been no cluster time because no majority of the clocks agrees, or
+   * empty if there is a cluster time now. The time before the clock was {@linkplain #isInitialized
+   * initialized} is not counted.
    */
   public synchronized Optional<Duration> withoutMajority() {
     var now = decide();
@@ -328,10 +393,11 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * Sets the nodes whose clocks count.
+   * Sets the time sources, which are the nodes whose clocks count toward a majority.
    *
-   * @param others the names of the other storing nodes, also of those that are down
-   * @param isSource whether this is a storing node
+   * @param others the names of the other storing nodes (nodes with a data directory), including
+   *     nodes that are down
+   * @param isSource whether this node is itself a storing node
    */
   public synchronized void setSources(Set<String> others, boolean isSource) {
     this.otherSources = Set.copyOf(others);
@@ -350,9 +416,10 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * Takes a report that has just arrived.
+   * Records a report that has just arrived from a time source. The round-trip time is measured up
+   * to this call.
    *
-   * @param sentNanos the {@link #nanoTime} before the report was asked for
+   * @param sentNanos the value of {@link #nanoTime} just before the report was requested
    */
   public synchronized void receive(String source, long sentNanos, Report report) {
     var now = decide().madeAt();
@@ -366,7 +433,10 @@ public final class ClusterClock implements Extension {
     }
   }
 
-  /** Prefers the newer sample, unless it is imprecise and does not contradict a precise one. */
+  /**
+   * Chooses which of two samples from the same time source to keep. The newer sample is preferred,
+   * unless it is imprecise and consistent with the older, precise sample.
+   */
   private static Sample moreUseful(Sample old, Sample next) {
     var isConsistent = Math.abs(old.origin() - next.origin()) <= old.error() + next.error();
     return next.sentAt() < old.sentAt() || old.isPrecise() && !next.isPrecise() && isConsistent
@@ -374,15 +444,19 @@ public final class ClusterClock implements Extension {
         : next;
   }
 
-  /** Runs the two checks that the class comment describes, and caches the result. */
+  /**
+   * Checks the wall clock against the other nodes and against the monotonic clock, as the class
+   * comment describes. Caches and returns the result.
+   */
   private synchronized Decision decide() {
     var own = ownSample();
     var now = own.sentAt();
     if (decision != null
         && own.origin() - decision.wallOrigin() > TOLERANCE_MICROS
         && !baseline.matches(own.origin())) {
-      // Either the wall clock has jumped ahead, or the monotonic clock has stood still while the
-      // machine was suspended. In the second case all samples are wrong, so the node asks again.
+      // Either the wall clock has jumped ahead, or the monotonic clock was paused while the machine
+      // was suspended. In the second case all samples are wrong, so discard them and wait for new
+      // responses.
       samples.clear();
       samplesValidFrom = now;
     }
@@ -412,7 +486,11 @@ public final class ClusterClock implements Extension {
     return decision;
   }
 
-  /** The most likely origin while there is no baseline. Even imprecise samples count here. */
+  /**
+   * Returns the most likely origin of the true time, for use while the node has no baseline. This
+   * is the origin of the node's own wall clock if a majority may agree with it, and otherwise the
+   * median of the sources. Imprecise samples are also used.
+   */
   private long guessOrigin(Sample own) {
     var all = List.copyOf(samples.values());
     var agreeing =
@@ -424,8 +502,8 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * Reads both local clocks, and retries if the thread paused in between, which would look like a
-   * jump.
+   * Reads the local wall clock and the monotonic clock together. Retries if the thread was paused
+   * between the reads, because the pause would look like a jump of the wall clock.
    */
   private Sample ownSample() {
     for (var attempt = 1; ; attempt++) {
@@ -439,8 +517,9 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * The median origin of the sources. Of two in the middle it takes the earlier one, because a time
-   * that is too late would move the offsets ahead for good.
+   * Returns the median origin of the time sources, or empty if there are no samples of any source.
+   * With an even number of samples, the earlier of the two middle values is chosen, because a time
+   * that is too late would permanently move the event store's offsets ahead.
    */
   private OptionalLong median(List<Sample> others, Sample own) {
     var origins =

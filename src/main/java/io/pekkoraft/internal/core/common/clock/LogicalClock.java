@@ -6,8 +6,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * The highest offset of the event store that a node has assigned, promised or heard of: a Lamport
- * clock. Thread-safe.
+ * A Lamport clock that holds the highest event store offset that this node has assigned, promised
+ * or received from another node. An offset is the position of a write in the order of all writes of
+ * the store.
+ *
+ * <p>Nodes attach the value to certain requests and responses (see {@code ClockedCalls}), and
+ * {@code HybridClock} uses it as a lower bound for new offsets. A write that follows such a message
+ * is therefore ordered after the writes that the sender knew of, even if the wall clocks of the two
+ * nodes differ. Thread-safe.
  */
 public final class LogicalClock implements Extension {
   private static final ExtensionKey<LogicalClock> ID =

@@ -12,20 +12,23 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * A Jackson generator that computes a digest of the written values instead of producing output. The
- * digest does not depend on the order of an array's elements or an object's fields, because Jackson
- * writes sets as arrays and maps as objects. Two lists that differ only in their order therefore
- * also have equal digests.
+ * A Jackson generator that computes a digest of the written values instead of producing output.
+ * {@link StateDigest} uses it so that Raft peers can compare their states.
  *
- * <p>A field of a bean or a record that is null, false, zero or empty counts as absent: during a
- * rolling upgrade, peers with the old version lack the fields that the new version has added, and
- * their digests must still be equal.
+ * <p>The digest does not depend on the order of an array's elements or an object's fields, because
+ * Jackson writes sets as arrays and maps as objects, and equal sets or maps may iterate in
+ * different orders. As a consequence, two lists that differ only in their order also have equal
+ * digests.
+ *
+ * <p>A field of a bean or a record that is null, false, zero or empty is treated as absent. During
+ * a rolling upgrade, peers with the old version of a class do not have the fields that the new
+ * version has added, and the digests of old and new peers must still be equal.
  */
 final class DigestGenerator extends GeneratorBase {
   /** The multiplier of the FNV-1a hash. */
   static final long FNV_PRIME = 0x100000001B3L;
 
-  // Arbitrary numbers, which give values of different kinds different hashes.
+  // These constants are arbitrary seeds, which give different hashes to different kinds of values.
   private static final long ARRAY = 0x632BE59BD9B4E019L;
   private static final long OBJECT = 0x9E3779B97F4A7C15L;
   private static final long TEXT = 0xD1B54A32D192ED03L;
@@ -47,10 +50,10 @@ final class DigestGenerator extends GeneratorBase {
   private int depth;
   private long remainingBytes;
 
-  /** Thrown when the content is larger than the maximum size. */
+  /** Thrown when the content to be digested exceeds the maximum size. */
   static final class TooLargeException extends IOException {}
 
-  @SuppressWarnings("deprecation") // Jackson 2.14 lacks the constructor that replaces this one.
+  @SuppressWarnings("deprecation") // Jackson 2.14 does not have the replacement constructor.
   DigestGenerator(long maxSize) {
     super(0, null);
     remainingBytes = maxSize;
@@ -60,7 +63,7 @@ final class DigestGenerator extends GeneratorBase {
     return sums[0];
   }
 
-  /** The finalizer of SplitMix64. */
+  /** Scrambles the bits of a value with the finalizer of the SplitMix64 random number generator. */
   static long mix(long value) {
     var z = value + 0x9E3779B97F4A7C15L;
     z = (z ^ z >>> 30) * 0xBF58476D1CE4E5B9L;
@@ -237,8 +240,9 @@ final class DigestGenerator extends GeneratorBase {
   }
 
   /**
-   * Digests 1.0 like 1, because a number without a declared type may change its Java type when it
-   * is serialized and deserialized.
+   * Adds a floating-point number to the digest. A whole number such as 1.0 has the same digest as
+   * the integer 1, because a number without a declared type may change its Java type when it is
+   * serialized and deserialized.
    */
   @Override
   public void writeNumber(double number) throws IOException {

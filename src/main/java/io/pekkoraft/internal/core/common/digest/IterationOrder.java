@@ -11,18 +11,22 @@ import java.util.regex.Pattern;
 
 /**
  * Decides whether an application may rely on the order in which a collection returns its elements.
+ * If it may, {@link ReadBackComparison} checks that serialization preserves that order.
  *
- * <p>A handler that gives a seat to the first customer of a {@code LinkedHashSet} needs that order
- * to survive a snapshot. The order of a {@code HashSet} or of {@code Set.of} may change without
- * harm. Libraries and languages have many more ordered collections than a list could name, and most
- * of them do not declare their order. So every collection counts as ordered unless it is known to
- * leave its order unspecified. If this rule is wrong for an unknown class, the developer gets an
- * error, instead of replicas that silently differ.
+ * <p>For example, a command handler that gives a seat to the first customer in a {@code
+ * LinkedHashSet} needs the order to survive a snapshot. The order of a {@code HashSet} or of {@code
+ * Set.of} may change without harm.
+ *
+ * <p>Libraries and JVM languages have too many ordered collections to list, and most of them do not
+ * declare that they are ordered. Every collection is therefore treated as ordered unless its order
+ * is known to be unspecified. If this rule is wrong for an unknown class, the developer sees an
+ * error, which is better than replicas that silently differ.
  */
 final class IterationOrder {
   /**
-   * The classes whose order is unspecified, although their names do not say "Hash". The wrappers of
-   * {@code Collections} are ordered only if the spliterator of the wrapped collection says so.
+   * Matches the names of the classes whose iteration order is unspecified although their names do
+   * not contain "Hash". The wrappers from {@code java.util.Collections} also match, so they count
+   * as ordered only if the spliterator of the wrapped collection reports an order.
    */
   private static final Pattern UNSPECIFIED =
       Pattern.compile(
@@ -50,7 +54,9 @@ final class IterationOrder {
   private IterationOrder() {}
 
   /**
-   * @param container a collection or a map of Java or Scala
+   * Returns true if the application may rely on the iteration order of the container.
+   *
+   * @param container a Java or Scala collection or map
    */
   static boolean isSpecified(Object container) {
     return !IS_UNSPECIFIED.get(container.getClass()) || declaresOrder(container);
@@ -64,7 +70,10 @@ final class IterationOrder {
         || container instanceof scala.collection.Seq;
   }
 
-  /** Whether the container is one of the sets and maps whose order version 0.3.0 checked. */
+  /**
+   * Returns true if the container is a linked or sorted set or map. These are the only sets and
+   * maps whose order was checked by version 0.3.0 of this library.
+   */
   static boolean isLinkedOrSorted(Object container) {
     return ValueShape.isSorted(container)
         || container instanceof LinkedHashSet

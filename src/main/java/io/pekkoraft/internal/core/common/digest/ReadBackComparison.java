@@ -27,13 +27,19 @@ import org.apache.pekko.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a value with the copy that Jackson has read back from its serialized form. For example,
- * Scala's {@code Map[Long, Int]} comes back with keys of the type {@code String}.
+ * Compares a value with the copy that Jackson has read back from its serialized form, to detect
+ * values that serialization silently changes. For example, a Scala {@code Map[Long, Int]} is read
+ * back with keys of type {@code String}. {@link RoundTrip} uses this comparison for the states and
+ * other values of the application, and views (read models in the event store) use it for their
+ * rows.
  *
- * <p>{@code equals} does not suit: many classes lack it, and it ignores the order of sets and maps.
- * This comparison follows the properties that Jackson writes. It uses {@code equals} for objects
- * with a serializer of their own, and passes over those that lack it. It reports only certain
- * differences. A report names classes and properties, but no values, because it is logged.
+ * <p>{@code equals} is not suitable, because many classes do not override it, and because it
+ * ignores the order of sets and maps. This comparison instead follows the properties that Jackson
+ * writes. An object with a custom serializer is compared with {@code equals}, or skipped if its
+ * class does not override {@code equals}. A difference is reported only if it is definite.
+ *
+ * <p>The description of a difference contains the names of classes and properties, but no values,
+ * because it is written to the log.
  */
 public final class ReadBackComparison {
   private static final String NESTED_OPTIONAL =
@@ -45,7 +51,7 @@ public final class ReadBackComparison {
         @Override
         protected Boolean computeValue(Class<?> type) {
           try {
-            // A URL would ask the name server.
+            // Never use URL.equals, because it performs a DNS lookup.
             return type != URL.class
                 && type.getMethod("equals", Object.class).getDeclaringClass() != Object.class;
           } catch (NoSuchMethodException e) {
@@ -55,8 +61,9 @@ public final class ReadBackComparison {
       };
 
   /**
-   * The classes whose instances an application compares by identity: the objects of Scala and
-   * Kotlin, Java's usual singletons, and the simple cases of a Scala 3 enum, which share one class.
+   * Determines whether a class is a singleton, whose instances an application compares by identity.
+   * This applies to Scala and Kotlin objects, to Java singletons with an {@code INSTANCE} field,
+   * and to the simple cases of a Scala 3 enum, which share one class.
    */
   private static final ClassValue<Boolean> IS_SINGLETON =
       new ClassValue<>() {
@@ -75,17 +82,29 @@ public final class ReadBackComparison {
 
   private final SerializerProvider serializers;
 
-  /** The objects that may be part of a cycle, and whose comparison has begun. */
+  /**
+   * The objects that may be part of a cycle and whose comparison has already started. They are not
+   * compared again, which prevents infinite recursion.
+   */
   private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 
   private final Purpose purpose;
 
-  /** Whether the serializer is that of {@code CborSerializable}, and not one of the application. */
+  /**
+   * True if the value uses the library's serializer for the marker interface {@code
+   * CborSerializable}, and false if it uses a Jackson serializer that the application has bound
+   * itself.
+   */
   private final boolean isOfMarker;
 
   /**
-   * What the copy is used for. A state or a row with the application's own binding is not rejected
-   * for a collection that version 0.3.0 accepted, because that would stop a working application.
+   * The purpose of a comparison, which determines how strict it is. {@code REPORT} applies all
+   * checks, {@code STATE} is for the state of a state machine, and {@code ROW} is for a row of a
+   * view.
+   *
+   * <p>If the application has bound a state or a row to a Jackson serializer itself, the value is
+   * not rejected because of a collection that version 0.3.0 of this library accepted. Rejecting it
+   * would break a working application.
    */
   private enum Purpose {
     REPORT,
@@ -100,10 +119,12 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Describes the first difference, such as {@code Bill.lines[] changes from Discounted to Line}.
+   * Describes the first difference between a value and its deserialized copy, such as {@code
+   * Bill.lines[] changes from Discounted to Line}.
    *
    * @param serializer the serializer of {@code written}
-   * @return empty if no difference was found, or if the serializer does not use Jackson
+   * @return the description, or empty if no difference was found or the serializer does not use
+   *     Jackson
    */
   public static Optional<String> difference(
       Serializer serializer, Object written, @Nullable Object read) {
@@ -111,8 +132,10 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Like {@link #difference(Serializer, Object, Object)}, but with the application's own binding,
-   * it compares the order only of the collections for which version 0.3.0 did.
+   * Like {@link #difference(Serializer, Object, Object)}, but more lenient if the application has
+   * bound the state to a Jackson serializer itself instead of using {@code CborSerializable}. In
+   * that case, the order of elements is compared only for sequences and for linked or sorted sets
+   * and maps, as in version 0.3.0 of this library.
    */
   static Optional<String> differenceOfState(
       Serializer serializer, Object written, @Nullable Object read) {
@@ -120,9 +143,10 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Like {@link #difference(Serializer, Object, Object)}, but accepts a time that the serializer
-   * has rounded or moved to another zone, as {@code @JsonFormat} does on request. With the
-   * application's own binding, it compares only the elements of sets and maps.
+   * Like {@link #difference(Serializer, Object, Object)}, but for a row of a view. It accepts a
+   * date or time that the serializer has rounded or converted to another time zone, as
+   * {@code @JsonFormat} can request. If the application has bound the row to a Jackson serializer
+   * itself, sets and maps are compared only by their elements, and not by their order.
    */
   public static Optional<String> differenceOfRow(
       Serializer serializer, Object written, @Nullable Object read) {
@@ -152,7 +176,8 @@ public final class ReadBackComparison {
     }
     var shape = ValueShape.of(written, serializers);
     if (shape instanceof Scalar) {
-      // The equals of Scala's BigInt and BigDecimal accepts other kinds of numbers.
+      // Compare the classes of numbers explicitly, because the equals methods of Scala's BigInt and
+      // BigDecimal accept numbers of other types.
       var isOtherNumber = written instanceof Number && written.getClass() != read.getClass();
       return isOtherNumber ? otherType(written, read) : compareWithEquals(written, read);
     }
@@ -212,9 +237,12 @@ public final class ReadBackComparison {
   }
 
   /**
-   * A handler can tell these collections from others. For example, {@code EnumSet.copyOf} accepts
-   * an empty {@code EnumSet}, but throws for any other empty set, and so only on a restarted peer.
-   * A row may change in this way, because all its readers get the same stored copy.
+   * Reports an {@code EnumSet} or {@code EnumMap} that is read back as an ordinary collection,
+   * because a command handler can observe that change. For example, {@code EnumSet.copyOf} accepts
+   * an empty {@code EnumSet} but throws for any other empty set, so the handler would fail only on
+   * a peer that has restarted from a snapshot.
+   *
+   * <p>A row of a view may change in this way, because all its readers see the same stored copy.
    */
   private Optional<String> lostEnumCollection(Object written, Object read) {
     if (!isOfMarker || purpose == Purpose.ROW) {
@@ -244,7 +272,10 @@ public final class ReadBackComparison {
         : otherType(written, read);
   }
 
-  /** Finds a difference that does not show in the present elements, but in later commands. */
+  /**
+   * Reports a collection whose copy has lost its comparator or its default value. Such a difference
+   * is not visible in the current elements, but changes the results of later commands.
+   */
   private static Optional<String> lostBehavior(Object written, Object read) {
     if (ValueShape.hasComparator(written) && !ValueShape.hasComparator(read)) {
       return Optional.of(" loses its comparator");
@@ -255,11 +286,13 @@ public final class ReadBackComparison {
   }
 
   /**
-   * Finds a copy that will not keep the order of the original, even if its present elements happen
-   * to be in that order. Otherwise the result of the check would depend on their hash codes.
+   * Reports a copy whose class does not preserve the order of the original collection, even if its
+   * current elements happen to be in the right order. Without this check, the result of the
+   * comparison would depend on the hash codes of the elements.
    *
-   * <p>The JDK's collections are copied by a handler that changes them, so only their present order
-   * matters. The class of a persistent collection, such as Scala's, also places all later elements.
+   * <p>A command handler copies a JDK collection before changing it, so only the order of its
+   * current elements matters. The class of a persistent collection, such as a Scala collection,
+   * also determines the position of all elements that are added later.
    */
   private static Optional<String> lostOrder(
       Object written, Container original, Object read, Container copy) {
@@ -348,7 +381,11 @@ public final class ReadBackComparison {
     return matchByContent(written, unmatched, otherCopies);
   }
 
-  /** Pairs the elements that have no equal copy. They have changed, or just lack {@code equals}. */
+  /**
+   * Matches the elements for which {@code equals} found no copy with the remaining copies, by
+   * comparing their content. Such an element has either changed, or its class just does not
+   * override {@code equals}. Returns a description of the first element that has no match.
+   */
   private Optional<String> matchByContent(
       Container container, List<@Nullable Object> elements, List<@Nullable Object> copies) {
     var byHash = new LinkedHashMap<Long, List<@Nullable Object>>();
@@ -377,7 +414,10 @@ public final class ReadBackComparison {
         .or(() -> at("[]", compare(valueOf(container, written), valueOf(container, read))));
   }
 
-  /** Equal for values without a difference. It ignores the order of all containers. */
+  /**
+   * Returns a hash of a value's content that is equal for any two values between which this class
+   * finds no difference. The hash ignores the order of elements in all containers.
+   */
   private long hashOf(@Nullable Object value) {
     if (value != null && isIgnoredTime(value)) {
       return 0;
@@ -404,7 +444,10 @@ public final class ReadBackComparison {
         31 * hashOf(keyOf(container, element)) + hashOf(valueOf(container, element)));
   }
 
-  /** The key of a map's entry, or an element of another container. */
+  /**
+   * Returns the key of the entry {@code element} if the container is a map, and otherwise the
+   * element itself.
+   */
   private static @Nullable Object keyOf(Container container, @Nullable Object element) {
     return container.isMap() ? ((Map.Entry<?, ?>) element).getKey() : element;
   }

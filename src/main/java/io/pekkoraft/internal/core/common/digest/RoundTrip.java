@@ -21,12 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that a state or a value is the same after it has been serialized and deserialized.
+ * Checks that the state of a state machine, or another value of the application, is unchanged after
+ * it has been serialized and deserialized. Also creates the error messages that tell the developer
+ * how to fix a value that fails the check.
  *
- * <p>A serializer can write many values that it cannot read, or that it reads as something else.
- * For example, Jackson writes a field whose type is an ordinary interface, but does not know which
- * class to create when it reads that field. Without this check, such a mistake would show only when
- * a peer restarts from a snapshot, perhaps weeks later.
+ * <p>A serializer can write many values that it cannot read, or that it reads back as something
+ * else. For example, Jackson writes a field whose type is an ordinary interface, but does not know
+ * which class to create when it reads that field. Without this check, such a mistake would appear
+ * only when a peer restarts from a snapshot, perhaps weeks later.
  *
  * <p>The test kit, the simulator and real peers all use this class, so they reject the same values
  * with the same message. {@link ReadBackComparison} decides whether two values are the same.
@@ -34,10 +36,16 @@ import org.slf4j.LoggerFactory;
 public final class RoundTrip {
   private static final String GUIDE = " See docs/raft/state-machines.md#serialization";
 
-  /** Exceptions of serializers may quote large parts of the data. */
+  /**
+   * The maximum number of characters that an error message quotes from a serializer's exception.
+   * Such exceptions may contain large parts of the data.
+   */
   private static final int MAX_CAUSE_LENGTH = 600;
 
-  /** The path to a cycle has as many steps as fitted on the stack. */
+  /**
+   * The maximum number of steps of a property path in an error message. For a cyclic value, Jackson
+   * reports a path with as many steps as fit on the stack.
+   */
   private static final int MAX_PATH_STEPS = 12;
 
   private static final Logger LOG = LoggerFactory.getLogger(RoundTrip.class);
@@ -62,8 +70,10 @@ public final class RoundTrip {
   }
 
   /**
-   * Like {@link #requireSame}, for a state. If the application has bound it to Jackson itself, a
-   * collection that version 0.3.0 accepted causes only a warning, once for each class of states.
+   * Like {@link #requireSame}, but for the state of a state machine. If the application has bound
+   * the state to a Jackson serializer itself, a difference in a collection that version 0.3.0 of
+   * this library accepted does not cause an exception. It is logged as a warning instead, once for
+   * each state class.
    */
   public static void requireSameState(Serializer serializer, Object written, @Nullable Object read)
       throws RoundTripException {
@@ -83,12 +93,18 @@ public final class RoundTrip {
     }
   }
 
-  /** Explains a difference that {@link ReadBackComparison} has found in {@code value}. */
+  /**
+   * Creates the exception for a difference that {@link ReadBackComparison} has found between {@code
+   * value} and its deserialized copy.
+   */
   public static RoundTripException changed(Object value, String difference) {
     return failure(value, "is read back as a different value: " + difference, null);
   }
 
-  /** Explains the exception with which a serializer or a format failed to write {@code value}. */
+  /**
+   * Creates an exception that explains why a serializer or a snapshot format failed to write {@code
+   * value}, and what the developer can change.
+   */
   public static RoundTripException notWritable(Object value, Throwable cause) {
     if (find(NotSerializableException.class, cause).isPresent()) {
       return new RoundTripException(
@@ -105,7 +121,10 @@ public final class RoundTrip {
     return failure(value, "can't be serialized: " + describe(value, cause), cause);
   }
 
-  /** Explains the exception with which a serializer or a format failed to read {@code value}. */
+  /**
+   * Returns an exception that explains why a serializer or a snapshot format failed to read {@code
+   * value} back, and what the developer can change.
+   */
   public static RoundTripException notReadable(Object value, Throwable cause) {
     return find(RoundTripException.class, cause)
         .orElseGet(
@@ -122,7 +141,11 @@ public final class RoundTrip {
     return new RoundTripException(message, cause);
   }
 
-  /** Pekko stores only the class of a value, so Jackson reads each type parameter as an Object. */
+  /**
+   * Returns advice for a value of a generic application class, or an empty string for any other
+   * value. Pekko stores only the class of a value and not its type arguments, so Jackson reads each
+   * type parameter as {@code Object}.
+   */
   private static String adviceForTypeParameters(Object value) {
     var name = value.getClass().getSimpleName();
     var isOfLibrary = value.getClass().getName().matches("(java|scala|org\\.pcollections)\\..*");
@@ -135,7 +158,10 @@ public final class RoundTrip {
         : "";
   }
 
-  /** The usual corrections in the language in which the class of {@code value} is written. */
+  /**
+   * Returns advice on the usual fixes for the language (Kotlin, Scala or Java) in which the class
+   * of {@code value} is written.
+   */
   private static String adviceFor(Object value, @Nullable Throwable cause) {
     var isKotlin =
         Stream.of(value.getClass().getAnnotations())
@@ -176,7 +202,10 @@ public final class RoundTrip {
         : Optional.empty();
   }
 
-  /** The reason for a failure, after the path of the property if Jackson knows that. */
+  /**
+   * Describes the cause of a serialization failure. The description starts with the path of the
+   * affected property, if that path is known.
+   */
   private static String describe(Object value, Throwable failure) {
     var jackson = find(JsonMappingException.class, failure);
     var reason =
@@ -190,7 +219,10 @@ public final class RoundTrip {
             : reason);
   }
 
-  /** A path such as {@code .jobs[].phase}. It omits the keys of maps, which are user data. */
+  /**
+   * Returns the path of the property at which Jackson failed, such as {@code .jobs[].phase}. The
+   * keys of maps are omitted, because they are user data.
+   */
   private static String pathOf(Object value, JsonMappingException failure) {
     var path = new StringBuilder();
     for (var step : failure.getPath().stream().limit(MAX_PATH_STEPS).toList()) {
@@ -202,14 +234,19 @@ public final class RoundTrip {
       path.append(isElement ? "[]" : "." + step.getFieldName());
     }
     if (path.isEmpty() && failure instanceof InvalidDefinitionException e && e.getType() != null) {
-      // Jackson rejects some types before it reads any data, and then reports no path.
+      // Search the declared fields for the rejected type, because Jackson rejects some types before
+      // it reads any data, and then reports no path.
       var rejected = e.getType().getRawClass();
       return pathToType(value.getClass(), rejected, new LinkedHashSet<>()).orElse("");
     }
     return path.toString();
   }
 
-  /** The path to the first field below {@code from} whose declared type mentions {@code wanted}. */
+  /**
+   * Searches the fields of {@code from} recursively, and returns the path to the first field whose
+   * declared type is {@code wanted} or has it as a type argument. Returns empty if there is no such
+   * field.
+   */
   private static Optional<String> pathToType(Type from, Class<?> wanted, Set<Type> visited) {
     if (from == wanted) {
       return Optional.of("");

@@ -10,9 +10,14 @@ import java.util.Set;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Computes a 64-bit digest of a state, so that peers can compare their states. Equal states have
- * equal digests in every JVM, although their serialized bytes may differ: the iteration order of a
- * {@code HashMap} depends on its history, and that of {@code Set.of} on a random salt in each JVM.
+ * Computes a 64-bit digest of the state of a state machine. Raft peers compare their digests to
+ * detect that their states have diverged, for example because the state machine is not
+ * deterministic.
+ *
+ * <p>A hash of the serialized bytes would not work, because equal states can serialize to different
+ * bytes: the iteration order of a {@code HashMap} depends on its history, and the order of {@code
+ * Set.of} depends on a random salt in each JVM. The digest ignores such orders, so equal states
+ * have equal digests in every JVM.
  */
 public final class StateDigest {
   /** Types that an unconfigured {@link ObjectMapper} can write. */
@@ -28,9 +33,9 @@ public final class StateDigest {
    * String}, {@code Boolean}, {@code Long} or {@code Integer}. Other states have no digest, because
    * their serialized bytes may depend on the iteration order of sets and maps.
    *
-   * @param maxSize the largest content to digest, in bytes
-   * @return empty if the state has no digest or more than {@code maxSize} bytes
-   * @throws IOException when the state cannot be serialized
+   * @param maxSize the maximum size of the content to digest, in bytes
+   * @return the digest, or empty if the state has no digest or is larger than {@code maxSize} bytes
+   * @throws IOException if the state cannot be serialized
    */
   public static OptionalLong of(Serialization serialization, Object state, long maxSize)
       throws IOException {
@@ -58,7 +63,10 @@ public final class StateDigest {
     return OptionalLong.of(generator.digest());
   }
 
-  /** Like {@link #of(Serialization, Object, long)}, for a state that has no serializer binding. */
+  /**
+   * Like {@link #of(Serialization, Object, long)}, but for a state that has no Pekko serializer
+   * binding and is instead written as the type that its state machine declares.
+   */
   public static OptionalLong of(
       Serialization serialization, DeclaredType type, Object state, long maxSize)
       throws IOException {
@@ -75,7 +83,7 @@ public final class StateDigest {
     }
   }
 
-  /** Writes a state as bytes that are equal for equal states. */
+  /** Writes a state to a stream. Equal states must produce identical bytes. */
   @FunctionalInterface
   public interface StateWriter {
     void writeTo(OutputStream out) throws IOException;
@@ -84,8 +92,8 @@ public final class StateDigest {
   /**
    * Computes the digest of the bytes that {@code writer} writes.
    *
-   * @param maxSize the largest content to digest, in bytes
-   * @return empty if there are more than {@code maxSize} bytes
+   * @param maxSize the maximum size of the content to digest, in bytes
+   * @return the digest, or empty if the writer writes more than {@code maxSize} bytes
    */
   public static OptionalLong ofBytes(StateWriter writer, long maxSize) throws IOException {
     var stream = new DigestStream(maxSize);

@@ -23,23 +23,33 @@ import scala.Product;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The parts of a value that a {@link ReadBackComparison} looks at. Scala's collections are seen as
- * Java's, also because Scala's own lookups take the {@code Long} 42 for the {@code Integer} 42.
+ * Describes the structure of a value for {@link ReadBackComparison}, which compares a value with
+ * its deserialized copy part by part. Each value is classified as a scalar, a container of
+ * elements, a composite of named parts, or an opaque object.
+ *
+ * <p>Scala collections are presented as Java collections. One reason is that lookups in Scala
+ * collections treat the {@code Long} 42 as equal to the {@code Integer} 42, which would hide a
+ * change of type.
  */
 sealed interface ValueShape {
   Set<String> SCALAR_PACKAGES = Set.of("java.math", "java.time", "scala.math");
 
-  /** A number, a text, a time or a constant of an enum. */
+  /**
+   * A value without parts: a boxed primitive, another number, a string, a date or time, or an enum
+   * constant.
+   */
   record Scalar() implements ValueShape {}
 
-  /** An object with a serializer of its own, whose parts are unknown. */
+  /** An object that has a custom Jackson serializer, so that its parts are unknown. */
   record Opaque() implements ValueShape {}
 
   /**
    * A collection, a map or an array.
    *
-   * @param family a field's type decides between the classes of one family, so they may differ
-   * @param elements of a map, its entries
+   * @param family the general kind of container. A value and its copy must be in the same family,
+   *     but may have different classes, because the declared type of the field determines which
+   *     class is created on deserialization
+   * @param elements the elements of the container, or the entries if it is a map
    */
   record Container(Family family, Collection<?> elements, boolean isOrdered) implements ValueShape {
     boolean isMap() {
@@ -58,13 +68,18 @@ sealed interface ValueShape {
   /**
    * An object with named parts, such as a record, a case class, a tuple or an option.
    *
-   * @param type equal for all objects that have the same parts
-   * @param mayFormCycle whether Jackson writes the object once, and refers to it by an id
+   * @param type an identifier of the object's type. Objects with equal identifiers have the same
+   *     list of parts
+   * @param mayFormCycle whether Jackson writes the object only once and then refers to it by an id,
+   *     which allows the object to be part of a cycle
    */
   record Composite(Object type, List<Part> parts, boolean mayFormCycle) implements ValueShape {}
 
   /**
-   * @param path such as {@code .name}; empty for the content of an option
+   * One property of a {@link Composite}, with its value.
+   *
+   * @param path the text that the property adds to the path in an error message, such as {@code
+   *     .name}. It is empty for the content of an option
    */
   record Part(String path, @Nullable Object value) {}
 
@@ -117,7 +132,11 @@ sealed interface ValueShape {
         || product.getClass().getName().startsWith("scala.Tuple");
   }
 
-  /** The class is not the type, because a pair of primitives has a specialized subclass. */
+  /**
+   * Returns the shape of a Scala tuple or {@code Either}. The type is identified by the product
+   * prefix rather than by the class, because Scala uses a specialized subclass for a pair of
+   * primitives.
+   */
   private static ValueShape ofProduct(Product product) {
     var parts = new ArrayList<Part>();
     for (var i = 0; i < product.productArity(); i++) {
@@ -143,7 +162,8 @@ sealed interface ValueShape {
       }
       return new Composite(value.getClass(), parts, bean.usesObjectId());
     } catch (JsonMappingException e) {
-      return new Opaque(); // The value was written by a serializer that its property names.
+      // Jackson wrote the value with a custom serializer that is set on its property.
+      return new Opaque();
     }
   }
 
@@ -157,7 +177,10 @@ sealed interface ValueShape {
         || container instanceof scala.collection.SortedOps;
   }
 
-  /** Whether a sorted collection has another order than the natural one of its elements. */
+  /**
+   * Returns true if the container is a sorted collection or a priority queue that uses a custom
+   * comparator instead of the natural order of its elements.
+   */
   static boolean hasComparator(Object container) {
     Object comparator = null;
     if (container instanceof SortedMap<?, ?> map) {
@@ -174,7 +197,7 @@ sealed interface ValueShape {
     return comparator != null && !comparator.equals(Comparator.naturalOrder());
   }
 
-  /** Whether a map of Scala answers for absent keys. */
+  /** Returns true if the container is a Scala map that returns a default value for missing keys. */
   static boolean hasDefault(Object container) {
     return container instanceof scala.collection.immutable.Map.WithDefault
         || container instanceof scala.collection.mutable.Map.WithDefault;

@@ -15,19 +15,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/** A small text file that is replaced atomically. Its last line is the checksum of the text. */
+/**
+ * A small text file that is replaced atomically and protected by a checksum, for metadata such as
+ * the {@link FormatMarker}. A write creates a temporary file and then renames it, so a crash never
+ * leaves a partial text. The last line of the file is the CRC32C checksum of the text, so a read
+ * detects corruption.
+ */
 public record ChecksummedFile(Path path) {
   public static final String UNFINISHED_SUFFIX = ".new";
   private static final int LAST_LINE_BYTES = lastLine(new byte[0]).length;
 
-  /** The text of a file does not match its checksum. */
+  /** Thrown when the checksum of a file is missing or does not match the file's text. */
   public static final class Damaged extends IOException {
     private Damaged(Path path) {
       super("the file [" + path + "] is damaged: its checksum is wrong or missing");
     }
   }
 
-  /** The files of a directory, without those of unfinished writes; none if it does not exist. */
+  /**
+   * Returns the files in a directory, sorted by name, except for the temporary files of unfinished
+   * writes. Returns an empty list if the directory does not exist.
+   */
   public static List<ChecksummedFile> allIn(Path directory) throws IOException {
     try (var paths = Files.list(directory)) {
       return paths
@@ -41,7 +49,7 @@ public record ChecksummedFile(Path path) {
   }
 
   /**
-   * Reads the text; empty if the file does not exist.
+   * Returns the text without the checksum line, or empty if the file does not exist.
    *
    * @throws Damaged if the checksum is wrong or missing
    */
@@ -53,7 +61,10 @@ public record ChecksummedFile(Path path) {
     return Optional.of(new String(text, UTF_8));
   }
 
-  /** The content of a file without its last line; empty if that is not its checksum. */
+  /**
+   * Returns the content of a file without its checksum line, or empty if the checksum is wrong or
+   * missing.
+   */
   public static Optional<byte[]> withoutChecksum(byte[] content) {
     var text = Arrays.copyOf(content, Math.max(0, content.length - LAST_LINE_BYTES));
     return Optional.of(text).filter(it -> Arrays.equals(withChecksum(it), content));
@@ -63,7 +74,10 @@ public record ChecksummedFile(Path path) {
     return ByteBuffer.allocate(text.length + LAST_LINE_BYTES).put(text).put(lastLine(text)).array();
   }
 
-  /** Replaces the text, and returns when it is on disk. A crash leaves the old or the new text. */
+  /**
+   * Replaces the text of the file, and returns once the new text has been synced to disk. After a
+   * crash, the file contains either the old text or the new text.
+   */
   public void write(String text) throws IOException {
     var content = ByteBuffer.wrap(withChecksum(text.getBytes(UTF_8)));
     var unfinished = path.resolveSibling(path.getFileName() + UNFINISHED_SUFFIX);

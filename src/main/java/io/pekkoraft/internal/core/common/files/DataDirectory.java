@@ -21,17 +21,31 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Locates, creates and syncs the directories in which the library stores its data. */
+/**
+ * Locates, creates and syncs the directories in which the library stores its data. The root of
+ * these directories is the node's <em>data directory</em>, which the setting {@code
+ * pekko-raft.data-dir} names.
+ *
+ * <p>This class also checks for the markers that an unfinished restore from a backup, or an
+ * unfinished migration from another journal, leaves in a data directory. The checks prevent a node
+ * from starting on incomplete data.
+ */
 public final class DataDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
   /** The subdirectory in which a restore prepares the content of a data directory. */
   public static final String UNFINISHED_RESTORE = "unfinished-restore";
 
-  /** The setting that replaces {@code data-dir} by a temporary directory. */
+  /**
+   * The name of the setting that makes a node use a temporary directory instead of {@code
+   * data-dir}.
+   */
   public static final String TEMPORARY = "pekko-raft.temporary-data-dir";
 
-  /** The subdirectory in which a migration keeps persistence ids, and payloads during a run. */
+  /**
+   * The subdirectory in which a migration from another journal keeps its working files. They
+   * contain persistence ids and, while the migration is running, payloads.
+   */
   public static final String MIGRATION_PROGRESS = "migration-progress";
 
   /** The id of the journal plugin of Pekko's persistence test kit. */
@@ -43,20 +57,29 @@ public final class DataDirectory {
 
   private DataDirectory() {}
 
-  /** The data directory of an actor system. */
+  /**
+   * Returns the path of the data directory that the actor system uses, which may be a temporary
+   * directory.
+   */
   public static String of(ActorSystem<?> system) {
     return settingsOf(system).getString("data-dir");
   }
 
-  /** A data directory that is deleted when the actor system terminates. */
+  /**
+   * Returns the path of the actor system's temporary data directory, which is created on first use
+   * and deleted when the actor system terminates.
+   */
   public static String temporaryOf(ActorSystem<?> system) {
     return TemporaryDataDir.ID.get(system).settings().getString("data-dir");
   }
 
   /**
-   * The section {@code pekko-raft}, with the directories and the journal that the actor system
-   * really uses. With the journal of Pekko's test kit, the snapshots must end with the actor system
-   * too.
+   * Returns the {@code pekko-raft} configuration section, adjusted to the directories and the
+   * journal that the actor system actually uses.
+   *
+   * <p>The data directory is replaced by a temporary directory if the setting {@link #TEMPORARY} is
+   * on, or if the peers use the in-memory journal of Pekko's persistence test kit. That journal is
+   * lost when the actor system terminates, so the snapshot files must be deleted at the same time.
    */
   public static Config settingsOf(ActorSystem<?> system) {
     var config = system.settings().config();
@@ -73,13 +96,16 @@ public final class DataDirectory {
   }
 
   /**
-   * Creates the directory and its missing parents and {@linkplain #sync syncs} their directory
-   * entries. On a file system with POSIX permissions, new directories get mode 0700. An existing
-   * directory keeps its mode, because it may be shared, like /tmp, or belong to another user, like
-   * a mounted volume. So files are created with {@link #openPrivate}.
+   * Creates a directory and its missing parents, and {@linkplain #sync syncs} their directory
+   * entries.
    *
-   * @throws IOException if a directory cannot be created or synced, for example because a file has
-   *     its name
+   * <p>On a file system with POSIX permissions, new directories are created with mode 0700. An
+   * existing directory keeps its mode, because it may be shared, like /tmp, or belong to another
+   * user, like a mounted volume. Since the directory may therefore be readable by other users,
+   * create the files in it with {@link #openPrivate}.
+   *
+   * @throws IOException if a directory cannot be created or synced, for example because a file with
+   *     the same name exists
    */
   public static void create(Path directory) throws IOException {
     var absolute = directory.toAbsolutePath();
@@ -99,7 +125,10 @@ public final class DataDirectory {
     sync(parent);
   }
 
-  /** Throws an exception if a restore is writing to the directory, or was interrupted there. */
+  /**
+   * Checks that no restore from a backup is writing to the directory or was interrupted there.
+   * Otherwise throws the exception that {@code error} creates from the error message.
+   */
   public static void requireNoRestore(String directory, Function<String, RuntimeException> error) {
     if (Files.exists(Path.of(directory, UNFINISHED_RESTORE))) {
       throw error.apply(
@@ -111,7 +140,10 @@ public final class DataDirectory {
     }
   }
 
-  /** Durably records whether a migration has yet to finish its copy. */
+  /**
+   * Durably creates or removes the marker that shows that a migration from another journal has not
+   * finished copying its data into the directory. {@link #requireNoMigration} checks this marker.
+   */
   public static void markMigration(Path directory, boolean isUnfinished) {
     var mark = directory.resolve(UNFINISHED_MIGRATION);
     try {
@@ -126,7 +158,10 @@ public final class DataDirectory {
   }
 
   /**
-   * @throws IllegalStateException if a migration has yet to finish its copy
+   * Checks that the directory does not contain an incomplete copy of another journal.
+   *
+   * @throws IllegalStateException if a migration into the directory has not finished copying its
+   *     data
    */
   public static void requireNoMigration(String directory) {
     if (Files.exists(Path.of(directory, UNFINISHED_MIGRATION))) {
@@ -141,7 +176,10 @@ public final class DataDirectory {
     }
   }
 
-  /** Deletes the files of a finished migration, which no erasure would reach. */
+  /**
+   * Deletes the working files of a finished migration. They contain persistence ids, and erasure
+   * (the physical removal of deleted data from the node's files) does not cover them.
+   */
   public static void deleteMigrationProgress(String directory) {
     try {
       deleteTree(Path.of(directory, MIGRATION_PROGRESS));
@@ -151,7 +189,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Deletes a file, or a directory with all its content, if it exists. Follows no symbolic link.
+   * Deletes a file, or a directory with all its content, if it exists. Symbolic links are not
+   * followed.
    */
   public static void deleteTree(Path root) throws IOException {
     if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
@@ -164,14 +203,18 @@ public final class DataDirectory {
     Files.deleteIfExists(root);
   }
 
-  /** Opens a file. If that creates it, only its owner can read it, whatever the umask is. */
+  /**
+   * Opens a file. If the call creates the file on a POSIX file system, only the owner can read and
+   * write it, regardless of the umask.
+   */
   public static FileChannel openPrivate(Path file, OpenOption... options) throws IOException {
     return FileChannel.open(file, Set.of(options), withMode(file, "rw-------"));
   }
 
   /**
-   * Takes all permissions of other users from a file or directory that holds nothing but our data.
-   * A copy or an older version may have left it open. Logs a warning if that is not permitted.
+   * Removes all group and other permissions from a file or directory that contains only this
+   * library's data. The path may be accessible to other users because it was copied, or was created
+   * by an older version of the library. Logs a warning if the permissions cannot be changed.
    */
   public static void makePrivate(Path path) {
     try {
@@ -202,7 +245,7 @@ public final class DataDirectory {
   /** Syncs a directory, so that its entries survive a power failure. Does nothing on Windows. */
   public static void sync(Path directory) throws IOException {
     if (WINDOWS) {
-      return; // Java can't open directories on Windows.
+      return; // Java cannot open directories on Windows.
     }
     try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);

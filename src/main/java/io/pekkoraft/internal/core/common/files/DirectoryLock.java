@@ -17,12 +17,13 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * An exclusive lock on a directory, for one owner in one process. The operating system releases the
- * lock when the process ends, even after a crash.
+ * An exclusive lock on a directory, which prevents two processes, or two components of one process,
+ * from using the same files. The lock is an operating system lock on a file in the directory, so it
+ * is released when the process exits, even after a crash.
  *
- * <p>A POSIX lock belongs to the process: closing any descriptor of the file releases the lock,
- * even a descriptor that never had the lock. Other code in the process must therefore not open the
- * lock file.
+ * <p>A POSIX lock belongs to the whole process: closing any descriptor of the file releases the
+ * lock, even a descriptor through which the lock was not acquired. Other code in the process must
+ * therefore not open the lock file.
  */
 public final class DirectoryLock implements AutoCloseable {
   /** The name of the lock file in the directory. */
@@ -30,14 +31,15 @@ public final class DirectoryLock implements AutoCloseable {
 
   /**
    * The {@linkplain #key keys} of the files that this class has locked. An attempt to lock such a
-   * file again is refused without opening the file, because closing the file would release the
-   * lock.
+   * file again is rejected without opening the file, because closing the file afterward would
+   * release the lock.
    */
   private static final Set<Object> HELD = new HashSet<>();
 
   /**
-   * Channels of files that other code in this process has locked, such as this class in another
-   * class loader. They are kept open, because closing one could release the other code's lock.
+   * The channels that this class opened for files that turned out to be locked by other code in
+   * this process, such as this class in another class loader. The channels are kept open, because
+   * closing them could release the other code's lock.
    */
   private static final Map<Object, FileChannel> KEPT_OPEN = new HashMap<>();
 
@@ -57,18 +59,19 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Locks an existing directory.
+   * Tries to lock an existing directory, and creates the lock file if it is missing.
    *
-   * @return the lock; empty if the directory is already locked, by this process or another one
+   * @return the lock, or empty if this process or another process has already locked the directory
    */
   public static Optional<DirectoryLock> take(Path directory) throws IOException {
     return take(directory.resolve(FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
 
   /**
-   * Locks a directory that already has a lock file. Unlike {@link #take(Path)}, it creates no file.
+   * Tries to lock a directory that already has a lock file. Unlike {@link #take(Path)}, this method
+   * does not create the file.
    *
-   * @return the lock; empty if the directory is already locked, by this process or another one
+   * @return the lock, or empty if this process or another process has already locked the directory
    */
   public static Optional<DirectoryLock> takeExisting(Path directory) throws IOException {
     return take(directory.resolve(FILE), StandardOpenOption.WRITE);
@@ -126,8 +129,9 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * The id and command line of the process that holds the lock on a directory. Empty if the
-   * directory is not locked, or if the operating system has no {@code /proc/locks}.
+   * Returns the id and the command line of the process that holds the lock on a directory. Returns
+   * empty if the directory is not locked, or if the operating system does not provide {@code
+   * /proc/locks}.
    */
   public static Optional<String> holder(Path directory) {
     var file = directory.resolve(FILE);

@@ -8,14 +8,23 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Measures how many bytes the files under a directory take. */
+/**
+ * Measures the total size of the files in a directory and its subdirectories. A node uses it to
+ * report its disk usage.
+ */
 public final class DirectorySize {
-  /** Deeper than any directory of the library; ends a cycle of symbolic links. */
+  /**
+   * The maximum depth of the traversal. It is deeper than any directory tree that the library
+   * creates, and stops the traversal in a cycle of symbolic links.
+   */
   private static final int MAX_DEPTH = 8;
 
   private DirectorySize() {}
 
-  /** A file counts once, although a checkpoint has a hard link to it. Blocks. */
+  /**
+   * Returns the total size in bytes of the files under a directory. A file with several hard links,
+   * such as a database file that is also part of a checkpoint, is counted once. This method blocks.
+   */
   public static long of(File directory) {
     return sizeOf(directory, 0, new HashSet<>());
   }

@@ -4,16 +4,23 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Reads files to find damage, one piece for each call, so that the scrub can pause in between. It
- * holds no file open, and may be abandoned at any point. Not thread-safe.
+ * An incremental scan that reads a set of files to detect corruption. The scrub, a background job
+ * that verifies stored data, uses it for files such as write-ahead log segments and snapshots.
+ *
+ * <p>Each call of {@link #readNext} reads only one chunk, so that the scrub can pause between
+ * calls. A scan keeps no file open between calls, so it may be abandoned at any point. Not
+ * thread-safe.
  */
 public interface FileScan {
-  /** Whether all files are read. */
+  /** Returns true if all files have been read. */
   boolean hasEnded();
 
-  /** Reads the next piece, and returns its size in bytes. Blocks. */
+  /** Reads and verifies the next chunk, and returns its size in bytes. This method blocks. */
   int readNext() throws IOException;
 
-  /** The last damage that it has found, and that is not repaired. */
+  /**
+   * Returns a description of the most recent corruption that this scan has found and that has not
+   * been repaired, or empty if there is no such corruption.
+   */
   Optional<String> damage();
 }

@@ -11,25 +11,39 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file that says which format version and mode a data directory has. It is written before any
- * data, and checked before any other file is opened. The methods block, and throw an {@link
- * UncheckedIOException} if the disk fails.
+ * The content of the file {@code format}, which records the format version of a node's data
+ * directory and whether the directory belongs to a cluster node or to a single JVM. The marker
+ * keeps a node from using data that it would misread, for example after a rollback to a release
+ * that does not support the directory's format.
  *
- * @param mode null until an event store has used the directory
+ * <p>The file is written before any data, and is checked before any other file is opened. The
+ * methods block, and throw an {@link UncheckedIOException} if the disk fails.
+ *
+ * @param mode how the event store that uses the directory runs, or null until an event store has
+ *     used the directory
  */
 public record FormatMarker(int version, @Nullable Mode mode) {
   public static final String FILE = "format";
 
-  /** The WAL, the event store and the placement. */
+  /**
+   * A glob for the entries that show that a directory contains data: the files of the write-ahead
+   * log, of the event store and of the replica placement.
+   */
   private static final String DATA = "{journal.manifest,*.segment,state,placement}";
 
-  /** A newer marker has to be read far enough to refuse it. */
+  /**
+   * The mapper for the marker file. It tolerates unknown properties and enum values, so that a
+   * marker from a newer release can be parsed and then rejected because of its version.
+   */
   private static final ObjectMapper JSON =
       new ObjectMapper()
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL);
 
-  /** How the event store runs. Each mode has other peers, and would not see the other's data. */
+  /**
+   * Whether the event store runs in a single JVM or on a Pekko Cluster. The two modes use different
+   * Raft peers, so a node in one mode would not see the data that was written in the other mode.
+   */
   public enum Mode {
     ONE_JVM(
         "was written without Pekko Cluster, but this node runs on one. Nothing was changed. Take"
@@ -49,10 +63,13 @@ public record FormatMarker(int version, @Nullable Mode mode) {
   }
 
   /**
-   * Checks that this build may use a directory. Changes nothing.
+   * Checks that this version of the library supports the format of a data directory. Does not
+   * modify the directory.
    *
-   * @return empty if the directory is new
-   * @throws IllegalStateException if the version is unknown or not supported
+   * @return the directory's marker, or empty if the directory does not exist or has neither a
+   *     marker nor data
+   * @throws IllegalStateException if the format version is not supported, if the marker is corrupt,
+   *     or if the directory has data but no marker
    */
   public static synchronized Optional<FormatMarker> check(Path directory) {
     if (!Files.isDirectory(directory)) {
@@ -84,14 +101,18 @@ public record FormatMarker(int version, @Nullable Mode mode) {
   }
 
   /**
-   * Like {@link #check}, but creates a new directory, and marks the directory as one to which this
-   * build writes.
+   * Like {@link #check}, but also prepares the directory for writing. Creates the directory and its
+   * marker if they are missing, and raises the recorded format version if it is lower than the
+   * version that this library writes.
    */
   public static void checkOrCreate(Path directory) {
     raise(directory, FormatVersions.SUPPORTED.oldest());
   }
 
-  /** Like {@link #checkOrCreate}, and durably raises the version if it is lower. */
+  /**
+   * Like {@link #checkOrCreate}, and also durably raises the recorded format version to {@code
+   * atLeast} if it is lower.
+   */
   public static synchronized void raise(Path directory, int atLeast) {
     var version = FormatVersions.SUPPORTED.writtenAfter(atLeast);
     var found = check(directory);
@@ -101,9 +122,10 @@ public record FormatMarker(int version, @Nullable Mode mode) {
   }
 
   /**
-   * Like {@link #checkOrCreate}, and durably records the mode at the first call.
+   * Checks a data directory like {@link #check}, and durably records its mode if no mode has been
+   * recorded yet. Creates the directory and its marker if they are missing.
    *
-   * @throws IllegalStateException if the directory has the other mode
+   * @throws IllegalStateException if the other mode is recorded for the directory
    */
   public static synchronized void claim(Path directory, Mode mode) {
     var found = check(directory);
@@ -122,7 +144,10 @@ public record FormatMarker(int version, @Nullable Mode mode) {
     claim(Path.of(directory).toAbsolutePath(), mode);
   }
 
-  /** Whether the directory is recorded as that of an event store without a cluster. */
+  /**
+   * Returns true if the directory's marker shows that it belongs to an event store that runs
+   * without a cluster.
+   */
   public static boolean isOfOneJvm(Path directory) {
     return check(directory).filter(marker -> marker.mode() == Mode.ONE_JVM).isPresent();
   }
@@ -136,7 +161,10 @@ public record FormatMarker(int version, @Nullable Mode mode) {
     }
   }
 
-  /** Like {@link #raise}, but does nothing for a node that keeps its data in memory. */
+  /**
+   * Like {@link #raise}, but does nothing if the directory has no marker, as is the case for a node
+   * that keeps its data in memory.
+   */
   public static void raiseIfMarked(String directory, int version) {
     if (Files.exists(Path.of(directory, FILE))) {
       raise(Path.of(directory), version);

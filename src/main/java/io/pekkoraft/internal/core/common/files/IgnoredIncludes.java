@@ -17,8 +17,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Typesafe Config silently ignores an include without {@code classpath(...)} in a file that was
- * named without a directory. In a resource that lies in a directory, it searches only there.
+ * Detects that Typesafe Config has silently ignored an include of one of this library's
+ * configuration files, so that the node fails at startup with a clear message instead of running
+ * with the wrong settings.
+ *
+ * <p>An include without {@code classpath(...)}, such as {@code include "pekko-raft"}, is ignored in
+ * two cases. The first is a configuration file that was specified without a directory, as in {@code
+ * -Dconfig.file=app.conf}. The second is a classpath resource in a subdirectory, for which Typesafe
+ * Config searches only that subdirectory.
  */
 public final class IgnoredIncludes {
   private static final String INCLUDE = "(?m)^[^#/\\n]*\\binclude\\s+";
@@ -35,7 +41,10 @@ public final class IgnoredIncludes {
   }
 
   /**
-   * @throws IllegalArgumentException if that has left out one of the library's files
+   * Checks the files and resources from which {@code config} was loaded for ignored includes.
+   *
+   * @throws IllegalArgumentException if one of the library's configuration files was not loaded
+   *     because an include was ignored
    */
   public static void refuse(Config config, ClassLoader loader) {
     var resources = sources(config, ConfigOrigin::resource, "config.resource");
@@ -44,7 +53,11 @@ public final class IgnoredIncludes {
     resources.forEach(check::checkResource);
   }
 
-  /** A source that has only includes is the origin of no value, but a property may name it. */
+  /**
+   * Returns the names of the files or resources from which the configuration was loaded. The value
+   * of the system property {@code property} is added, because a source that contains only includes
+   * is not the origin of any value and would otherwise be missed.
+   */
   private static Set<String> sources(
       Config config, Function<ConfigOrigin, String> nameOf, String property) {
     return Stream.concat(

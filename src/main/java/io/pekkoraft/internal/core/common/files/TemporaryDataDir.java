@@ -13,9 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A data directory that ends with its actor system.
+ * A Pekko extension that creates a temporary data directory, and deletes it when the actor system
+ * terminates. {@link DataDirectory} uses it in place of the configured directory, typically in
+ * tests.
  *
- * @param settings the section {@code pekko-raft}, with this directory in it
+ * @param settings the {@code pekko-raft} configuration section, with {@code data-dir} set to the
+ *     temporary directory
  */
 record TemporaryDataDir(Config settings) implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(TemporaryDataDir.class);
@@ -44,7 +47,8 @@ record TemporaryDataDir(Config settings) implements Extension {
             ? DataDirectory.TEMPORARY + " is on"
             : "Raft peers use a journal in memory",
         directory);
-    // Pekko runs these callbacks in reverse order, so the users of the directory close it first.
+    // Pekko runs termination callbacks in reverse order of registration, so the components that use
+    // the directory close their files before this callback deletes it.
     system.registerOnTermination(() -> delete(directory));
     return new TemporaryDataDir(
         system

@@ -1,5 +1,6 @@
 /**
- * Creates data directories that only their owner can read, and locks them against use by a second
- * process. Writes small files atomically, with a checksum. It implements no part of Raft.
+ * File system utilities for the directories in which a node stores its data. The classes create
+ * directories that only their owner can read, lock them against use by a second process, and write
+ * small files atomically with a checksum. The package implements no part of Raft.
  */
 package io.pekkoraft.internal.core.common.files;

@@ -13,12 +13,16 @@ import com.fasterxml.jackson.databind.deser.std.StringCollectionDeserializer;
 import java.util.Set;
 
 /**
- * Tells which types the application has already taught Jackson to read, with annotations or with a
- * module. Jackson prefers the module that was registered last, so {@link PlainValuesModule} has to
- * leave these types alone.
+ * Inspects the application's own {@code ObjectMapper} to determine which types the application has
+ * already configured Jackson to read, with annotations or with a module. Jackson prefers the module
+ * that was registered last, so {@link PlainValuesModule} has to skip these types, or it would
+ * override the application's configuration.
  */
 final class ApplicationMapper {
-  /** The deserializers that Jackson uses for a type about which it has not been told anything. */
+  /**
+   * The deserializers that Jackson uses by default for an abstract type, a collection or a map that
+   * has no custom configuration.
+   */
   private static final Set<Class<?>> DEFAULT_DESERIALIZERS =
       Set.of(
           AbstractDeserializer.class,
@@ -32,12 +36,16 @@ final class ApplicationMapper {
     this.mapper = original.copy();
   }
 
-  /** Whether the type has a deserializer, a creator or type information of the application. */
+  /**
+   * Returns true if the application has configured how to read the type, with a custom
+   * deserializer, a creator or polymorphic type information.
+   */
   boolean hasDeserializerFor(JavaType type) {
     var rawType = mapper.constructType(type.getRawClass());
     try {
       var deserializer = context().findRootValueDeserializer(rawType);
-      // An abstract type gets a BeanDeserializer only from a creator or a mapping to a subtype.
+      // A BeanDeserializer is the default for a concrete class. For an abstract type, Jackson uses
+      // it only if the application has supplied a creator or a mapping to a subtype.
       return deserializer.getClass() == BeanDeserializer.class
           ? rawType.isAbstract()
           : !DEFAULT_DESERIALIZERS.contains(deserializer.getClass());
@@ -55,7 +63,8 @@ final class ApplicationMapper {
           .mapAbstractType(context.getConfig(), type)
           .hasRawClass(type.getRawClass());
     } catch (JsonMappingException invalidMapping) {
-      return true; // Jackson reports the application's mapping when it reads a value.
+      // Leave the invalid mapping in place, so that Jackson reports it when it reads a value.
+      return true;
     }
   }
 

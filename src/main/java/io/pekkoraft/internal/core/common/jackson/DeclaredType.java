@@ -13,12 +13,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads and writes values of the type that a class gives to a type parameter, such as the {@code
- * List<Phase>} of a class that implements {@code Command<List<Phase>>}. The class of such a value
- * cannot implement a marker interface, and does not tell the type of its elements. Thread-safe.
+ * Reads and writes values with Jackson, using the type that a class declares as the type argument
+ * of a generic supertype. For example, if a command class implements {@code Command<List<Phase>>},
+ * its result is serialized as a {@code List<Phase>}.
  *
- * <p>The value is stored as the only element of an array, because Jackson forgets the type
- * arguments of a polymorphic value at the root of a document.
+ * <p>An ordinary Pekko serializer binding does not work for such a value. Its class cannot
+ * implement a marker interface such as {@code CborSerializable}, and does not reveal the type of
+ * its elements at runtime.
+ *
+ * <p>The value is stored as the only element of an array, because Jackson loses the type arguments
+ * of a polymorphic value at the root of a document. Thread-safe.
  */
 public final class DeclaredType {
   private final Class<?> owner;
@@ -27,8 +31,11 @@ public final class DeclaredType {
   private final ObjectReader reader;
 
   /**
-   * @param owner the class that declares the type
-   * @param generic a supertype of {@code owner} with one type parameter
+   * Resolves the type argument that {@code owner} passes to its supertype {@code generic}.
+   *
+   * @param owner the class that declares the type, such as a command class
+   * @param generic a supertype of {@code owner} that has one type parameter, such as {@code
+   *     Command}
    */
   public DeclaredType(ObjectMapper mapper, Class<?> owner, Class<?> generic) {
     var types = mapper.getTypeFactory();
@@ -40,7 +47,11 @@ public final class DeclaredType {
     this.reader = mapper.readerFor(array);
   }
 
-  /** Whether the type is a collection, an enum, or another type that can't have a marker. */
+  /**
+   * Returns true if the declared type is a collection, an optional value, an enum or a JDK class
+   * other than {@code Object}. Such types are not expected to have a serializer binding through a
+   * marker interface.
+   */
   public boolean isBuiltIn() {
     return type.isContainerType()
         || type.isReferenceType()
@@ -52,7 +63,10 @@ public final class DeclaredType {
     return type.hasRawClass(rawClass);
   }
 
-  /** The value inside any number of {@code Optional}s and {@code Some}s, or the value itself. */
+  /**
+   * Unwraps any number of nested {@code Optional}s and Scala {@code Some}s, and returns the
+   * innermost value. Returns {@code value} itself if it is not such a wrapper or is empty.
+   */
   public static Object contentOf(Object value) {
     if (value instanceof Optional<?> optional && optional.isPresent()) {
       return contentOf(optional.get());
@@ -63,9 +77,10 @@ public final class DeclaredType {
   }
 
   /**
-   * Whether the type supplies the type arguments that the class of {@code content} lacks.
+   * Returns true if the declared type provides type arguments for {@code content}, which the
+   * runtime class of {@code content} does not reveal.
    *
-   * @param content the result of {@link #contentOf}
+   * @param content a value that has been unwrapped with {@link #contentOf}
    */
   public boolean hasTypeArgumentsOf(Object content) {
     var inner = type;
@@ -77,13 +92,18 @@ public final class DeclaredType {
   }
 
   /**
-   * @throws NotSerializableException if the type does not say how to read {@code value}
+   * Serializes a value as the declared type.
+   *
+   * @throws NotSerializableException if the value could not be read back, because the declared type
+   *     is {@code Object} or {@code value} is not an instance of it
    */
   public byte[] write(Object value) throws IOException {
     return writer.writeValueAsBytes(wrapped(value));
   }
 
-  /** Like {@link #write(Object)}, for a generator of any format. */
+  /**
+   * Like {@link #write(Object)}, but writes to the given generator, which may produce any format.
+   */
   public void write(Object value, JsonGenerator out) throws IOException {
     writer.writeValue(out, wrapped(value));
   }

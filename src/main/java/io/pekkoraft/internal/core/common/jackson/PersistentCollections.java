@@ -54,22 +54,27 @@ import org.pcollections.TreePSet;
 import org.pcollections.TreePVector;
 
 /**
- * Reads and writes the collections of PCollections. This class is loaded only if the application
- * has that library.
+ * Adds Jackson support for the persistent (immutable) collections of the PCollections library.
+ * {@link PlainValuesModule} loads this class only if that library is on the application's
+ * classpath.
  *
- * <p>A persistent collection must come back as the same implementation, because the next {@code
- * plus} depends on it: a {@code TreePMap} sorts the new key, and an {@code OrderedPMap} appends it.
- * FasterXML's module reads every {@code PMap} as a {@code HashPMap}, so a restarted peer would
- * iterate in another order than the other peers.
+ * <p>A persistent collection must be read back as the same implementation, because the result of
+ * the next {@code plus} depends on the implementation: a {@code TreePMap} inserts the new key in
+ * sorted order, and an {@code OrderedPMap} appends it. FasterXML's module for PCollections reads
+ * every {@code PMap} as a {@code HashPMap}, so a Raft peer that has restarted from a snapshot would
+ * iterate in a different order than the other peers.
  *
- * <p>The usual implementation of a declared type is written like any other map or collection, so a
- * field can change from {@code Map} to {@code PMap}. Another implementation is wrapped with its
- * name: a map as {@code ["TreePMap", {...}]}, and a collection as {@code {"TreePSet": [...]}}.
+ * <p>Each declared type has a default implementation, called the <em>usual</em> implementation,
+ * such as {@code HashPMap} for {@code PMap}. The usual implementation is written like any other map
+ * or collection, so stored data stays readable when a field changes from {@code Map} to {@code
+ * PMap}. Any other implementation is wrapped with its name: a map as {@code ["TreePMap", {...}]},
+ * and a collection as {@code {"TreePSet": [...]}}.
  */
 final class PersistentCollections {
   /**
-   * The first implementation that fits a declared type is the usual one for that type. Stored data
-   * depends on this order and on the names.
+   * The supported collection classes of PCollections. The first constant whose class is assignable
+   * to a declared type is the usual (default) implementation of that type. Stored data depends on
+   * the order of the constants and on their stored names, so neither may change.
    */
   private enum Implementation {
     HASH_MAP("HashPMap", HashTreePMap::empty, Insertion.PREPENDS),
@@ -102,8 +107,11 @@ final class PersistentCollections {
           : Optional.empty();
     }
 
-    /** Builds a collection that iterates in the order of {@code content}, a map or a list. */
-    @SuppressWarnings("unchecked") // The empty collections hold no elements of any type.
+    /**
+     * Builds a collection of this implementation that iterates in the same order as {@code
+     * content}, which is a map or a list.
+     */
+    @SuppressWarnings("unchecked") // The casts are safe, because the collections are empty.
     Object copyOf(Object content) {
       if (content instanceof Map<?, ?> map) {
         var result = (PMap<Object, Object>) empty;
@@ -129,7 +137,11 @@ final class PersistentCollections {
     }
   }
 
-  /** Where {@code plus} puts an element. A hashed collection prepends among equal hash codes. */
+  /**
+   * Describes where {@code plus} inserts a new element. A collection that prepends has to be filled
+   * in reverse order to reproduce the stored order. Hash-based collections count as prepending,
+   * because they put a new element before the elements with the same hash code.
+   */
   private enum Insertion {
     PREPENDS,
     OTHER
@@ -173,7 +185,10 @@ final class PersistentCollections {
         });
   }
 
-  /** Empty if the type is not from PCollections, or if the application reads it by itself. */
+  /**
+   * Returns the usual (default) implementation of a declared type. Returns empty if the type is not
+   * from PCollections, or if the application has configured its own way to read the type.
+   */
   private static Optional<Implementation> usualFor(JavaType type, ApplicationMapper application) {
     return Implementation.usualFor(type.getRawClass())
         .filter(it -> !application.hasDeserializerFor(type));
@@ -192,7 +207,10 @@ final class PersistentCollections {
       return new NameWriter(usual);
     }
 
-    /** Returns null, because {@link Reader} reads the name. */
+    /**
+     * Returns null, because no type deserializer is needed: {@link Reader} reads the name of the
+     * implementation itself.
+     */
     @Override
     public @Nullable TypeDeserializer buildTypeDeserializer(
         DeserializationConfig config, JavaType type, Collection<NamedType> subtypes) {
@@ -200,7 +218,10 @@ final class PersistentCollections {
     }
   }
 
-  /** Opens and closes a collection, and wraps it with its name unless it is the usual one. */
+  /**
+   * Writes the start and end tokens of a collection. If the collection is not the usual
+   * implementation of its declared type, also writes a wrapper with the name of the implementation.
+   */
   private static final class NameWriter extends TypeSerializer {
     private final Implementation usual;
 
@@ -276,13 +297,21 @@ final class PersistentCollections {
     }
   }
 
-  /** Lets Jackson read a {@code LinkedHashMap} or an {@code ArrayList}, and copies that. */
+  /**
+   * Deserializes a persistent collection. It lets Jackson read the elements into a {@code
+   * LinkedHashMap} or an {@code ArrayList}, and then copies them into the right PCollections
+   * implementation.
+   */
   private static final class Reader extends JsonDeserializer<Object>
       implements ContextualDeserializer {
     private final JavaType type;
     private final Implementation usual;
 
-    /** Null until Jackson has called {@link #createContextual}, which it does before it reads. */
+    /**
+     * The deserializer for the intermediate {@code LinkedHashMap} or {@code ArrayList}. It is null
+     * until Jackson has called {@link #createContextual}, which Jackson does before it reads a
+     * value.
+     */
     private final @Nullable JsonDeserializer<Object> content;
 
     Reader(JavaType type, Implementation usual, @Nullable JsonDeserializer<Object> content) {
@@ -295,8 +324,9 @@ final class PersistentCollections {
     public JsonDeserializer<?> createContextual(
         DeserializationContext context, BeanProperty property) throws JsonMappingException {
       var types = context.getTypeFactory();
-      // A type may carry a deserializer that its property names. The factory's cache ignores that
-      // deserializer, so it is removed for the lookup, and added again afterwards.
+      // The key type or the element type may carry a custom deserializer from an annotation on the
+      // property. The type factory's cache ignores that deserializer, so remove it for the lookup
+      // and add it again afterward.
       var element = type.getContentType();
       var plainElement = element.withValueHandler(null);
       JavaType mutable =
@@ -324,7 +354,8 @@ final class PersistentCollections {
         throw context.invalidTypeIdException(type, name, "not a collection of PCollections");
       }
       in.nextToken();
-      // If a release has changed the declared type to another implementation, that type decides.
+      // If a new release of the application has changed the declared type so that the stored
+      // implementation no longer fits, use the usual implementation of the declared type.
       var implementation = named.filter(it -> type.getRawClass().isInstance(it.empty));
       var result = implementation.orElse(usual).copyOf(content.deserialize(in, context));
       if (!in.nextToken().isStructEnd()) {

@@ -33,16 +33,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes Jackson read ordinary Java values back as they were written. Without this module, Jackson
- * writes a {@code Map<String, Phase>} whose {@code Phase} is a sealed interface, but cannot read
- * it, and it reads every {@code Set} as a {@code HashSet}, which has another order.
+ * A Jackson module that makes ordinary Java values deserialize to what was serialized, without
+ * annotations. The serializer for {@code CborSerializable} uses it. Without this module, Jackson
+ * writes a {@code Map<String, Phase>} whose {@code Phase} is a sealed interface but cannot read it
+ * back, and it reads every {@code Set} as a {@code HashSet}, which changes the iteration order.
  *
  * <ul>
  *   <li>A value whose declared type is sealed is written with the name of its subtype; see {@link
  *       SealedTypeNames}.
- *   <li>Sets and maps are read into collections that keep the order in which they were written.
+ *   <li>Sets and maps are read into collections that keep the order in which the elements were
+ *       written.
  *   <li>A record is written without the results of helper methods such as {@code getOpenJobs()}.
- *   <li>PCollections are supported if the application has them; see {@link PersistentCollections}.
+ *   <li>The PCollections library is supported if it is on the classpath; see {@link
+ *       PersistentCollections}.
  * </ul>
  *
  * <p>The application's own annotations and modules take precedence over these rules.
@@ -70,8 +73,8 @@ public final class PlainValuesModule extends SimpleModule {
   }
 
   /**
-   * Returns a copy of the application's mapper that also reads PCollections. It has none of the
-   * other rules, so it reads all other data exactly as the original does.
+   * Returns a copy of the application's mapper that also supports PCollections. The copy has none
+   * of this module's other rules, so it reads all other data exactly as the original mapper does.
    */
   public static ObjectMapper onlyPCollectionsAddedToCopyOf(ObjectMapper mapper) {
     var application = new ApplicationMapper(mapper);
@@ -108,7 +111,11 @@ public final class PlainValuesModule extends SimpleModule {
     }
   }
 
-  /** Treats a sealed type as if it had the annotations for polymorphic types. */
+  /**
+   * Makes Jackson treat a sealed type as if it had the annotations for polymorphic types, so that
+   * each value is written with the name of its subtype. The name is omitted for a property that
+   * specifies its own serializer, deserializer or converter.
+   */
   private final class SealedTypes extends NopAnnotationIntrospector {
     @Override
     public @Nullable TypeResolverBuilder<?> findTypeResolver(
@@ -131,14 +138,16 @@ public final class PlainValuesModule extends SimpleModule {
     }
 
     /**
-     * For a parameter of a constructor, Jackson ignores that {@link #findPropertyTypeResolver} has
-     * turned the names off. It expects no name if it does not know that the type is sealed.
+     * Replaces a sealed type with {@code Object} where a property has a custom format, so that
+     * Jackson does not expect a subtype name in the data. This is needed because, for a constructor
+     * parameter, Jackson ignores that {@link #findPropertyTypeResolver} has disabled subtype names.
      */
     @Override
     public JavaType refineDeserializationType(
         MapperConfig<?> config, Annotated annotated, JavaType type) {
       if (hasSealedContent(annotated, type) && hasOwnContentReader(config, annotated)) {
-        // Jackson has already attached the application's deserializer to the type of the content.
+        // Carry the application's deserializer over to the new content type, because Jackson has
+        // already attached it to the original content type.
         var reader = type.getContentType().getValueHandler();
         return type.withContentType(config.constructType(Object.class).withValueHandler(reader));
       }
@@ -156,8 +165,10 @@ public final class PlainValuesModule extends SimpleModule {
     }
 
     /**
-     * The serializer of a collection ignores that {@link #findPropertyContentTypeResolver} has
-     * turned the names off, unless it does not know that the type of its elements is sealed.
+     * Replaces a sealed element type with {@code Object} where a property has a custom format for
+     * its elements, so that Jackson does not write subtype names. This is needed because the
+     * serializer of a collection ignores that {@link #findPropertyContentTypeResolver} has disabled
+     * subtype names.
      */
     @Override
     public JavaType refineSerializationType(
@@ -167,7 +178,10 @@ public final class PlainValuesModule extends SimpleModule {
           : type;
     }
 
-    /** Like {@link #hasOwnFormat}, for the elements of a collection, a map or an Optional. */
+    /**
+     * Like {@link #hasOwnFormat}, but for the elements of a collection, the values of a map, or the
+     * content of an {@code Optional}.
+     */
     private boolean hasOwnContentFormat(MapperConfig<?> config, Annotated property, JavaType type) {
       var annotations = config.getAnnotationIntrospector();
       return hasSealedContent(property, type)
@@ -182,7 +196,11 @@ public final class PlainValuesModule extends SimpleModule {
           || annotations.findDeserializationContentConverter((AnnotatedMember) property) != null;
     }
 
-    /** An array is excluded, because its class depends on the type of its elements. */
+    /**
+     * Returns true if the property is a container whose elements have a sealed type that needs
+     * subtype names. Arrays are excluded, because the class of an array depends on its element
+     * type, which therefore cannot be replaced with {@code Object}.
+     */
     private boolean hasSealedContent(Annotated property, JavaType type) {
       return property instanceof AnnotatedMember
           && !property.hasAnnotation(JsonTypeInfo.class)
@@ -191,7 +209,10 @@ public final class PlainValuesModule extends SimpleModule {
           && needsNames(type.getContentType());
     }
 
-    /** Whether a property of a sealed type names its own serializer, deserializer or converter. */
+    /**
+     * Returns true if a property has a sealed type and specifies its own serializer, deserializer
+     * or converter in an annotation.
+     */
     private boolean hasOwnFormat(MapperConfig<?> config, Annotated property, JavaType type) {
       var annotations = config.getAnnotationIntrospector();
       return needsNames(type)
@@ -202,7 +223,10 @@ public final class PlainValuesModule extends SimpleModule {
               || annotations.findDeserializationConverter(property) != null);
     }
 
-    /** Supplies the subtypes for an explicit {@code @JsonTypeInfo} that does not list them. */
+    /**
+     * Returns the permitted subclasses of a sealed type that has an explicit {@code @JsonTypeInfo}
+     * but no {@code @JsonSubTypes}. Returns null for anything else.
+     */
     @Override
     public @Nullable List<NamedType> findSubtypes(Annotated annotated) {
       return annotated instanceof AnnotatedClass
@@ -231,8 +255,9 @@ public final class PlainValuesModule extends SimpleModule {
   }
 
   /**
-   * Jackson takes each method of a record that is named like a getter for a property. Such a method
-   * may throw, and if it returns a collection, Jackson tries to fill that collection when it reads.
+   * Prevents the helper methods of a record from being serialized. By default, Jackson treats every
+   * method that is named like a getter as a property. Such a method may throw an exception, and if
+   * it returns a collection, Jackson tries to fill that collection during deserialization.
    */
   private static final class RecordComponentsOnly extends BeanSerializerModifier {
     @Override

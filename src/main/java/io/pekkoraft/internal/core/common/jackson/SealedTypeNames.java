@@ -16,14 +16,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names under which the subtypes of one sealed type are stored, as in {@code {"@type":
- * "Running", "worker": "w1"}}. A name is looked up among the permitted subtypes, so the data cannot
- * make Jackson load any other class.
+ * Maps the subtypes of one sealed type to the names under which Jackson stores them, as in {@code
+ * {"@type": "Running", "worker": "w1"}}. {@link PlainValuesModule} uses this class so that sealed
+ * types need no annotations. A stored name is looked up only among the permitted subtypes, so the
+ * data cannot make Jackson load any other class.
  *
  * <p>A subtype is written with its {@code @JsonTypeName}, or else with its simple name. If two
- * subtypes have the same simple name, each is written with its enclosing class, as in {@code
- * Payment.Failed}, or if necessary with its package too. These longer names are always accepted, so
- * the data stays readable when one of the two subtypes is removed.
+ * subtypes have the same simple name, each name is qualified with the enclosing class, as in {@code
+ * Payment.Failed}, or if necessary with the package too. These longer names are always accepted
+ * when reading, so the data stays readable after one of the two subtypes is removed.
  */
 public final class SealedTypeNames extends TypeIdResolverBase {
   static final String PROPERTY = "@type";
@@ -57,8 +58,9 @@ public final class SealedTypeNames extends TypeIdResolverBase {
   }
 
   /**
-   * Whether a type is a sealed type of the application. Enums whose constants have bodies are
-   * sealed too, and so are classes such as {@code ZoneId} in newer versions of Java.
+   * Returns true if a type is a sealed type of the application. Enums and JDK classes are excluded,
+   * although the JVM reports some of them as sealed: enums whose constants have bodies, and classes
+   * such as {@code ZoneId} in newer versions of Java.
    */
   public static boolean isSealed(Class<?> type) {
     return type.isSealed() && !type.isEnum() && !type.getName().startsWith("java.");
@@ -74,7 +76,7 @@ public final class SealedTypeNames extends TypeIdResolverBase {
             : Stream.empty());
   }
 
-  /** The names that a subtype may have in the data, beginning with the preferred one. */
+  /** Returns the names that a subtype may have in stored data, in order of preference. */
   private static List<String> possibleNames(MapperConfig<?> config, Class<?> subtype) {
     var simple = subtype.getSimpleName();
     var outer = subtype.getEnclosingClass();
@@ -114,7 +116,10 @@ public final class SealedTypeNames extends TypeIdResolverBase {
     return subtype == null ? null : context.constructType(subtype);
   }
 
-  /** Jackson appends this text to its message about an unknown name. */
+  /**
+   * Returns the known subtype names, followed by advice for the developer. Jackson appends this
+   * text to its error message about an unknown subtype name.
+   */
   @Override
   public String getDescForKnownTypeIds() {
     return names.values()

@@ -6,8 +6,11 @@ import org.apache.pekko.remote.DefaultFailureDetectorRegistry;
 import org.apache.pekko.remote.PhiAccrualFailureDetector;
 
 /**
- * Pekko's failure detector, which knows the member that it monitors. Pekko 1.0 tells that only to
- * subclasses of its own detector.
+ * A subclass of Pekko's phi accrual failure detector that knows the address of the cluster member
+ * that it monitors. {@code QuorumFailureDetector} extends this class because it needs that address.
+ *
+ * <p>Pekko 1.0 passes the address only to subclasses of its own detector, and later versions pass
+ * it through a different internal method. This class supports both mechanisms.
  */
 public abstract class AddressedFailureDetector extends PhiAccrualFailureDetector {
   private volatile String member = "";
@@ -16,17 +19,23 @@ public abstract class AddressedFailureDetector extends PhiAccrualFailureDetector
     super(config, events);
   }
 
-  /** The address of the member. On Pekko 1.0, this overrides the getter of a variable. */
+  /**
+   * Returns the address of the monitored member, or an empty string if Pekko has not set it yet. On
+   * Pekko 1.0, this method overrides the getter of the superclass's Scala variable {@code address}.
+   */
   public final String address() {
     return member;
   }
 
-  /** Called by Pekko 1.0: the setter of that variable. */
+  /**
+   * Sets the address of the monitored member on Pekko 1.0, where this method overrides the setter
+   * of the superclass's Scala variable {@code address}.
+   */
   public final void address_$eq(String address) {
     member = address;
   }
 
-  /** Called since Pekko 1.1. */
+  /** Sets the address of the monitored member on Pekko 1.1 and later. */
   @Override
   public final void setAddress(String address) {
     member = address;
@@ -34,10 +43,11 @@ public abstract class AddressedFailureDetector extends PhiAccrualFailureDetector
   }
 
   /**
-   * Lets Pekko use this detector once, to check that it calls one of the two private setters.
-   * Discard the detector afterwards.
+   * Checks that the running version of Pekko passes the member's address to this detector through
+   * one of the two internal setters. The check records a dummy heartbeat, so the detector must be
+   * discarded afterward.
    *
-   * @throws IllegalStateException if Pekko calls neither
+   * @throws IllegalStateException if Pekko calls neither setter
    */
   public final void requireAddressFromPekko() {
     new DefaultFailureDetectorRegistry<String>(() -> this).heartbeat("probe");

@@ -4,9 +4,16 @@ import org.apache.pekko.actor.ActorRefProvider;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.internal.InternalRecipientRef;
 
-/** A recipient that is not an actor, but works with Pekko's ask pattern. */
+/**
+ * A message recipient that is not an actor, but can be used with Pekko's ask pattern. The ask
+ * pattern requires Pekko's internal interface {@code InternalRecipientRef}, which this interface
+ * implements by delegating to a real actor.
+ */
 public interface AskableRef<M> extends InternalRecipientRef<M> {
-  /** The actor, or the actor system, with which this recipient ends. */
+  /**
+   * Returns the actor, or the actor system, whose lifetime this recipient shares. The recipient
+   * counts as terminated when that actor has stopped.
+   */
   ActorRef<?> actor();
 
   @Override
@@ -19,7 +26,10 @@ public interface AskableRef<M> extends InternalRecipientRef<M> {
     return hasStopped(actor());
   }
 
-  /** Whether an actor is known to have stopped. False does not prove that it is running. */
+  /**
+   * Returns true if an actor is known to have stopped. A result of false does not prove that the
+   * actor is running.
+   */
   static boolean hasStopped(ActorRef<?> actor) {
     return actor instanceof InternalRecipientRef<?> ref && ref.isTerminated();
   }

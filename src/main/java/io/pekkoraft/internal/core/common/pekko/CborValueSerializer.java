@@ -26,27 +26,34 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.util.Try;
 
 /**
- * The serializer of {@code CborSerializable}: Pekko's {@code jackson-cbor} with {@link
- * PlainValuesModule}.
+ * The Pekko serializer for classes that implement the marker interface {@code CborSerializable}. It
+ * is Pekko's {@code jackson-cbor} serializer plus {@link PlainValuesModule}, which lets sealed
+ * types and ordered collections survive serialization without annotations.
  *
  * <p>Adding that module to {@code jackson-cbor} itself would change how the application's other
- * classes are stored. So this serializer has its own identifier and its own copy of the mapper. It
- * takes all its settings from {@code jackson-cbor}, including the application's modules, features,
+ * classes are stored, so this serializer has its own identifier and its own copy of the mapper. It
+ * inherits all settings from {@code jackson-cbor}, including the application's modules, features,
  * migrations, compression and allowed classes.
  *
- * <p>Version 0.3.0 bound the marker to {@code jackson-cbor}, which still reads that data. Pekko
- * allows this because the classes are bound to a subclass of its {@code JacksonSerializer}.
+ * <p>Version 0.3.0 of this library bound {@code CborSerializable} directly to {@code jackson-cbor},
+ * and data from that version is still read by {@code jackson-cbor}. Pekko permits {@code
+ * jackson-cbor} to deserialize those classes because they are bound to a subclass of Pekko's {@code
+ * JacksonSerializer}.
  */
 public final class CborValueSerializer extends JacksonSerializer {
-  /** The identifier is stored with each value, so it must never change. */
+  /**
+   * The Pekko serializer id of this serializer. The id is stored with each value, so it must never
+   * change.
+   */
   public static final int IDENTIFIER = 47005;
 
   private static final String JACKSON_CBOR = "jackson-cbor";
   private static final int LARGE_VALUE_BYTES = 1 << 20;
 
   /**
-   * The copy of each mapper of {@code jackson-cbor}. The nodes of a simulation share that mapper,
-   * and would otherwise analyze the application's classes again at each restart.
+   * A cache that maps each {@code jackson-cbor} mapper to the extended copy that this serializer
+   * uses. The nodes of a simulation share one original mapper, and without the cache, Jackson would
+   * analyze the application's classes again each time a node restarts.
    */
   private static final Map<ObjectMapper, ObjectMapper> COPIES =
       Collections.synchronizedMap(new WeakHashMap<>());
@@ -59,10 +66,16 @@ public final class CborValueSerializer extends JacksonSerializer {
         }
       };
 
-  /** Created when it is first needed; see {@link #readerOfOldData}. */
+  /**
+   * The serializer for data that version 0.3.0 of this library wrote. It is null until {@link
+   * #readerOfOldData()} first needs it.
+   */
   private volatile @Nullable JacksonSerializer readerOfOldData;
 
-  /** Created when it is first needed; see {@link #fromBinary(byte[], String)}. */
+  /**
+   * The serializer that reads large values without interning field names. It is null until {@link
+   * #fromBinary(byte[], String)} first needs it.
+   */
   private volatile @Nullable JacksonSerializer readerOfLargeValues;
 
   public CborValueSerializer(ExtendedActorSystem system) {
@@ -84,7 +97,11 @@ public final class CborValueSerializer extends JacksonSerializer {
         .getOrCreate(JACKSON_CBOR, Optional.of(new CBORFactory()));
   }
 
-  /** By default, Jackson reads a {@code ZonedDateTime} or {@code OffsetDateTime} back in UTC. */
+  /**
+   * Configures the mapper to preserve time zones, unless the application has set the relevant
+   * Jackson features itself. By default, Jackson reads a {@code ZonedDateTime} or an {@code
+   * OffsetDateTime} back in UTC.
+   */
   private static ObjectMapper keepingTimeZones(ObjectMapper mapper, ExtendedActorSystem system) {
     var settings =
         JacksonObjectMapperProvider.configForBinding(JACKSON_CBOR, system.settings().config());
@@ -105,12 +122,13 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   /**
-   * Jackson interns the names of fields, which makes small values faster to read. However, the keys
-   * of a map count as names too, and interning a million of them takes a third of the time in which
-   * a snapshot is read. Large values are therefore read without that feature.
+   * Deserializes a value, without interning field names if the value is large. Jackson interns
+   * field names by default, which makes small values faster to read. However, the keys of a map
+   * also count as field names, and interning a million keys accounts for a third of the time needed
+   * to read a snapshot.
    */
   @Override
-  @SuppressWarnings("deprecation") // The builder that replaces disable() can't change a mapper.
+  @SuppressWarnings("deprecation") // The replacement, a builder, cannot modify an existing mapper.
   public Object fromBinary(byte[] bytes, String manifest) {
     if (bytes.length < LARGE_VALUE_BYTES) {
       return super.fromBinary(bytes, manifest);
@@ -125,16 +143,23 @@ public final class CborValueSerializer extends JacksonSerializer {
     return reader.fromBinary(bytes, manifest);
   }
 
-  /** Pekko's {@code jackson-cbor}, to which version 0.3.0 bound the marker. */
+  /**
+   * Returns Pekko's {@code jackson-cbor} serializer, to which version 0.3.0 of this library bound
+   * {@code CborSerializable}.
+   */
   public Serializer predecessor(Serialization serialization) {
     return serialization.serializerByIdentity().apply(super.identifier());
   }
 
   /**
-   * Like {@code Serialization.deserialize}, but also reads what version 0.3.0 wrote for a class
-   * with the marker after a field of that class has changed to one of PCollections.
+   * Deserializes a value like {@code Serialization.deserialize}, with a fallback for data that
+   * version 0.3.0 of this library wrote with {@code jackson-cbor}. That serializer cannot read the
+   * data if the application has since changed a field to a PCollections type, so a failed read is
+   * retried with support for PCollections.
    *
-   * <p>The class is known only after the data is read, because a migration may rename it.
+   * <p>The result of the retry is used only if its class is bound to this serializer, as {@code
+   * CborSerializable} classes are. That can be checked only after the data has been read, because a
+   * Jackson migration may rename the class.
    */
   public Try<Object> deserialize(byte[] bytes, int serializerId, String manifest) {
     var result = extension().deserialize(bytes, serializerId, manifest);
@@ -153,7 +178,11 @@ public final class CborValueSerializer extends JacksonSerializer {
     return hasMarker(second.get()) ? second : result;
   }
 
-  /** The serializer whose mapper reads other data of the class that {@link #deserialize} read. */
+  /**
+   * Returns the serializer whose mapper can read further data with the same serializer id and class
+   * as {@code value}, which {@link #deserialize} has returned. For a {@code CborSerializable} value
+   * that {@code jackson-cbor} wrote, this is the fallback serializer that supports PCollections.
+   */
   public Serializer readerOf(int serializerId, Object value) {
     return serializerId == super.identifier() && hasMarker(value)
         ? readerOfOldData()
@@ -170,7 +199,10 @@ public final class CborValueSerializer extends JacksonSerializer {
     return SerializationExtension.get(system());
   }
 
-  /** {@code jackson-cbor} with readers for PCollections. Two threads may each create one. */
+  /**
+   * Returns a variant of {@code jackson-cbor} that can also read PCollections, and creates it on
+   * first use. Two threads may each create an instance, which is harmless.
+   */
   private JacksonSerializer readerOfOldData() {
     var reader = readerOfOldData;
     if (reader == null) {
@@ -181,7 +213,10 @@ public final class CborValueSerializer extends JacksonSerializer {
     return reader;
   }
 
-  /** An enum constant with a body has an anonymous class, which Jackson can't read. */
+  /**
+   * Returns the manifest of a value. For an enum constant with a body, the manifest names the enum
+   * class, because Jackson cannot read the constant's anonymous class.
+   */
   @Override
   public String manifest(Object value) {
     var manifest = super.manifest(value);
@@ -193,8 +228,9 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   /**
-   * Whether Pekko has a usable serializer for a value. Pekko's serializer for an {@code Optional}
-   * needs one for the content as well.
+   * Returns true if Pekko has a usable serializer for a value. For an {@code Optional} or a Scala
+   * {@code Some}, the content must have a serializer as well, because Pekko's serializer for the
+   * wrapper delegates to it.
    */
   public boolean hasBinding(Object value) {
     if (value instanceof Optional<?> optional && !optional.map(this::hasBinding).orElse(true)
@@ -205,8 +241,9 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   private boolean isBound(Class<?> type) {
-    // For a class that is only Serializable, such as an enum or a list, serializerFor would log
-    // that the Java serializer is in use, even if that serializer is disabled.
+    // Check the bindings before calling serializerFor. For a class that is only Serializable, such
+    // as an enum or a list, serializerFor would log that the Java serializer is in use, even if
+    // that serializer is disabled.
     var hasCandidate =
         CollectionConverters.asJava(extension().bindings()).stream()
             .filter(binding -> !(binding._2() instanceof DisabledJavaSerializer))
@@ -222,7 +259,10 @@ public final class CborValueSerializer extends JacksonSerializer {
     }
   }
 
-  /** See {@link DeclaredType#DeclaredType}. */
+  /**
+   * Returns a {@link DeclaredType} that uses this serializer's mapper, for the type argument that
+   * the class {@code owner} passes to its supertype {@code generic}.
+   */
   public DeclaredType declaredType(Class<?> owner, Class<?> generic) {
     return new DeclaredType(objectMapper(), owner, generic);
   }

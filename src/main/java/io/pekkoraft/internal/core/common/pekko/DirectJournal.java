@@ -22,27 +22,38 @@ import scala.runtime.BoxedUnit;
 import scala.util.control.NonFatal;
 
 /**
- * A journal plugin that answers a write from the thread that completes it. Pekko would pass the
- * result through a circuit breaker and a chain of futures on the plugin's dispatcher. Before 1.2,
- * it would also hold the reply until the earlier writes of all actors have ended.
+ * The base class of the library's journal plugins. It replies to a write directly from the thread
+ * that completes the write.
+ *
+ * <p>Pekko's {@code AsyncWriteJournal} would pass the result through a circuit breaker and a chain
+ * of futures on the plugin's dispatcher. Before Pekko 1.2, it would also delay the reply until the
+ * earlier writes of all actors have completed. This class therefore intercepts write requests, and
+ * leaves all other requests to Pekko.
  */
 public abstract class DirectJournal extends AsyncWriteJournal {
   /**
-   * Completes when an actor's latest request is answered. An actor matches replies to handlers by
-   * their order. It sends its next request at the first reply, and after a restart it takes the
-   * reply to its predecessor for that.
+   * For each persistent actor with a write request in flight, a future that completes when the
+   * actor's latest request has been answered.
+   *
+   * <p>The replies to one actor must be sent in the order of its requests, because the actor
+   * matches replies to its persist handlers by their order. Requests can overlap: the actor sends
+   * its next request as soon as it receives the first reply message, and a restarted actor treats a
+   * reply to its previous incarnation as that message.
    */
   private final Map<ActorRef, CompletableFuture<Void>> unanswered = new ConcurrentHashMap<>();
 
   /**
-   * Stores the writes of one actor. Called within the plugin's actor.
+   * Stores the writes of one persistent actor. This method is called within the plugin's actor.
    *
-   * @param writes at least one, with adapted events
-   * @return for each write, why it was rejected; empty if it is stored
+   * @param writes one or more writes, to whose events the event adapters have already been applied
+   * @return for each write, the reason why it was rejected, or empty if it was stored
    */
   protected abstract CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes);
 
-  /** Called for each write that a throwing event adapter keeps from {@link #write}, in order. */
+  /**
+   * Called for each write of a request, in order, if the request is rejected because an event
+   * adapter has thrown an exception. Such writes are not passed to {@link #write}.
+   */
   protected void onRejected(AtomicWrite write) {}
 
   @Override
@@ -132,7 +143,8 @@ public abstract class DirectJournal extends AsyncWriteJournal {
               event.sender());
         }
         answered++;
-      } else { // The marker of a deferred handler.
+        // This envelope is not a write, but Pekko's marker for a deferred handler, so send it back.
+      } else {
         actor.tell(
             new JournalProtocol.LoopMessageSuccess(envelope.payload(), instance),
             envelope.sender());

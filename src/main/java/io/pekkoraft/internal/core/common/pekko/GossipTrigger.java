@@ -8,8 +8,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import scala.reflect.ClassTag;
 
 /**
- * Makes Pekko Cluster gossip once, with the private message that its own timer sends. The message
- * is looked up by its name, because Pekko Cluster is an optional dependency. Thread-safe.
+ * Triggers one round of Pekko Cluster's gossip, by sending the private message that Pekko's own
+ * gossip timer sends. {@code GossipAccelerator} uses this class to spread membership changes
+ * faster.
+ *
+ * <p>The message is looked up by its class name, because Pekko Cluster is an optional dependency.
+ * This class is thread-safe.
  */
 public final class GossipTrigger {
   private static final String MESSAGE = "org.apache.pekko.cluster.InternalClusterAction$GossipTick";
@@ -23,7 +27,10 @@ public final class GossipTrigger {
     this.message = message;
   }
 
-  /** Returns the trigger, or empty if this version of Pekko lacks the message. */
+  /**
+   * Returns a trigger for the actor system, or empty if this version of Pekko does not have the
+   * private gossip message.
+   */
   public static Optional<GossipTrigger> of(ActorSystem<?> system) {
     var classic = (ExtendedActorSystem) system.classicSystem();
     var message = classic.dynamicAccess().getObjectFor(MESSAGE, ClassTag.AnyRef());
@@ -32,7 +39,9 @@ public final class GossipTrigger {
         : Optional.empty();
   }
 
-  /** Sends this node's state to one other member, which Pekko chooses. */
+  /**
+   * Makes Pekko Cluster send this node's cluster state to one other member, which Pekko chooses.
+   */
   public void gossip() {
     daemon.tell(message, ActorRef.noSender());
   }

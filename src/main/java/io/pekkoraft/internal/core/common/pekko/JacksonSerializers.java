@@ -9,31 +9,41 @@ import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.jackson.JacksonSerializer;
 
-/** Gives access to the mappers and the compression of Pekko's Jackson serializers. */
+/**
+ * Gives access to internals of Pekko's Jackson serializers: their object mappers, their detection
+ * of compressed data, and the context that they need for actor references.
+ */
 public final class JacksonSerializers {
   private JacksonSerializers() {}
 
-  /** The mapper of a serializer; empty if it is not one of Pekko's Jackson serializers. */
+  /**
+   * Returns the object mapper of a serializer, or empty if the serializer is not one of Pekko's
+   * Jackson serializers.
+   */
   public static Optional<ObjectMapper> mapperOf(Serializer serializer) {
     return serializer instanceof JacksonSerializer jackson
         ? Optional.of(jackson.objectMapper())
         : Optional.empty();
   }
 
-  /** Whether a Jackson serializer has compressed these bytes. */
+  /**
+   * Returns true if the bytes are in one of the compression formats of Pekko's Jackson serializers,
+   * gzip or LZ4.
+   */
   public static boolean isCompressed(byte[] bytes) {
     return JacksonSerializer.isGZipped(bytes) || JacksonSerializer.isLZ4(bytes);
   }
 
-  /** A call that reads or writes with a mapper. */
+  /** An operation that reads or writes a value with a Jackson object mapper. */
   @FunctionalInterface
   public interface JacksonCall<T> {
     T call() throws IOException;
   }
 
   /**
-   * Runs a call with the thread-local variable in which Pekko's Jackson module looks for the actor
-   * system of an ActorRef.
+   * Runs {@code call} so that it can serialize and deserialize actor references. Pekko's Jackson
+   * module looks up the actor system of an {@code ActorRef} in a thread-local variable, which this
+   * method sets for the duration of the call.
    */
   public static <T> T withActorRefs(ExtendedActorSystem system, JacksonCall<T> call)
       throws IOException {

@@ -12,10 +12,13 @@ import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.PersistentRepr;
 
 /**
- * An actor that replays a range of events from any Pekko Persistence journal, and then stops. It
- * asks for one page of events at a time. The recovery of a persistent actor can't do this: it has
- * no lower bound without a snapshot, and the journal fills the actor's mailbox as fast as it can
- * read.
+ * An actor that replays a range of events from any Pekko Persistence journal, and then stops. A
+ * Raft peer uses it to read a part of its log back from its journal.
+ *
+ * <p>The recovery of a persistent actor is not suitable for this purpose. Without a snapshot it
+ * cannot start at a given sequence number, and the journal fills the actor's mailbox as fast as it
+ * can read. This actor requests one page of events at a time instead, and adjusts the number of
+ * events so that a page has about 1 MiB.
  */
 public final class JournalReplay extends AbstractActorWithTimers {
   private static final long PAGE_BYTES = 1024 * 1024;
@@ -29,18 +32,22 @@ public final class JournalReplay extends AbstractActorWithTimers {
   private String writer = "";
   private long lastSequenceNr;
 
-  /** The first sequence number of the next page; 0 until the first event has been found. */
+  /** The first sequence number of the next page, or 0 until the first event has been found. */
   private long nextPage;
 
   private long pageEvents = FIRST_PAGE_EVENTS;
   private long pageBytes;
 
   /**
-   * The events with the sequence numbers {@code from} through {@code to}, unless they are deleted.
+   * The events to replay: the events of one persistence id with the sequence numbers {@code from}
+   * through {@code to}, both inclusive. Deleted events are omitted.
    */
   public record Range(String journalPluginId, String persistenceId, long from, long to) {}
 
-  /** Receives the events, within the replaying actor. An exception fails the replay. */
+  /**
+   * Receives the replayed events. The methods are called within the replaying actor. If {@link
+   * #onEvent} or {@link #onCompleted} throws an exception, the replay fails.
+   */
   public interface Listener {
     /** Handles the next event, and returns its approximate size in bytes. */
     long onEvent(long sequenceNr, Object event);
@@ -70,7 +77,10 @@ public final class JournalReplay extends AbstractActorWithTimers {
     request(range.from(), range.to(), 1);
   }
 
-  /** Finds the first event that is not deleted. */
+  /**
+   * Returns the initial behavior, which waits for the first event of the range that has not been
+   * deleted. The actor then replays the range page by page, starting at that event.
+   */
   @Override
   public Receive createReceive() {
     return receive(
@@ -104,7 +114,8 @@ public final class JournalReplay extends AbstractActorWithTimers {
   }
 
   private void onEvent(PersistentRepr event) {
-    // Pekko's replay filter makes the same check, but only within a page.
+    // Detect events from concurrent writers. Pekko's replay filter makes the same check, but it
+    // sees only one page at a time.
     var isFormerWriter = !event.writerUuid().equals(writer) && !writers.add(event.writerUuid());
     if (isFormerWriter || event.sequenceNr() < lastSequenceNr) {
       throw new IllegalStateException(

@@ -4,14 +4,21 @@ import com.typesafe.config.Config;
 import java.util.List;
 
 /**
- * Pekko's two lists {@code library-extensions} start a node's replicas and check its settings. A
- * cluster node whose application has replaced one would run without its event store.
+ * Checks that the application has not removed this library's entries from Pekko's two {@code
+ * library-extensions} lists (the classic list and the typed list).
+ *
+ * <p>The extensions in these lists check a node's settings and start its replicas. If an
+ * application replaced one of the lists, its cluster node would run without the event store.
  */
 public final class LibraryExtensions {
   private LibraryExtensions() {}
 
   /**
-   * @throws IllegalArgumentException if a node with the library's includes has such a list
+   * Checks that both lists contain an extension of this library. The check applies only if {@code
+   * pekko-raft.node.enabled} is on, as it is on a node that includes the library's cluster
+   * configuration.
+   *
+   * @throws IllegalArgumentException if one of the lists contains no extension of this library
    */
   public static void require(Config config) {
     if (!config.getBoolean("pekko-raft.node.enabled")) {

@@ -12,9 +12,13 @@ import org.apache.pekko.actor.Extension;
 import org.apache.pekko.dispatch.MailboxType;
 
 /**
- * Checks that Pekko's own actors have got the library's mailboxes. The settings assign them by the
- * private names of those actors, so a release of Pekko that renames one would silently ignore its
- * mailbox. Thread-safe.
+ * Checks that certain internal actors of Pekko use the custom mailboxes of this library, such as
+ * {@link RecoveryPermitMailbox}.
+ *
+ * <p>The configuration assigns these mailboxes by the private names of the actors. If a release of
+ * Pekko renamed such an actor, the assignment would be ignored silently. Each mailbox type
+ * therefore calls {@link #confirm} when Pekko creates the mailbox, and code that depends on the
+ * mailbox calls {@link #require}. This class is thread-safe.
  */
 public final class MailboxHooks implements Extension {
   private static final AbstractExtensionId<MailboxHooks> ID =
@@ -35,11 +39,11 @@ public final class MailboxHooks implements Extension {
   }
 
   /**
-   * Waits for the mailbox of an actor that Pekko is starting, for at most {@code
-   * pekko.actor.creation-timeout}.
+   * Waits until Pekko has created a mailbox of the given type for an actor that it is starting. The
+   * wait is limited to {@code pekko.actor.creation-timeout}.
    *
-   * @param harm what could happen without the mailbox
-   * @throws IllegalStateException if no actor has got it
+   * @param harm a description of what could happen without the mailbox, for the error message
+   * @throws IllegalStateException if no mailbox of this type was created in time
    */
   public static void require(ActorSystem system, Class<? extends MailboxType> type, String harm) {
     var millis = system.settings().CreationTimeout().duration().toMillis();

@@ -5,11 +5,20 @@ import org.apache.pekko.actor.ActorPath;
 import org.apache.pekko.actor.ActorRefWithCell;
 import org.apache.pekko.dispatch.Mailbox;
 
-/** Tells an executor which actor a task of its dispatcher runs. */
+/**
+ * Finds out which actor a dispatcher's task runs. In Pekko, the task that runs an actor is the
+ * actor's mailbox, which is an internal class.
+ *
+ * <p>The library's event loop executor uses this class to run related actors on the same thread
+ * (event loop), for example the actors of one Raft group.
+ */
 public final class MailboxLookup {
   private MailboxLookup() {}
 
-  /** Whether the task runs an actor. The other methods accept only such tasks. */
+  /**
+   * Returns true if the task is a mailbox, which means that it runs an actor. {@link #actorPath}
+   * and {@link #loopKey} accept only such tasks.
+   */
   public static boolean isMailbox(Runnable task) {
     return task instanceof Mailbox;
   }
@@ -18,14 +27,22 @@ public final class MailboxLookup {
     return ((Mailbox) mailbox).actor().self().path();
   }
 
-  /** A name for an actor that shares its event loop with the other such actors of a group. */
+  /**
+   * Returns an actor name of the form {@code name@group}. Actors that are named like this for the
+   * same Raft group share an event loop; see {@link #loopKey}.
+   */
   public static String nameInGroup(String name, String group) {
     return name + '@' + group;
   }
 
   /**
-   * Actors with the same key share an event loop. It is that of the topmost ancestor on the same
-   * dispatcher: the hash of the group in its {@link #nameInGroup name}, or else its uid.
+   * Returns the key that selects the event loop of an actor. Actors with the same key share an
+   * event loop.
+   *
+   * <p>The key is derived from the actor's topmost ancestor on the same dispatcher, or from the
+   * actor itself if its parent uses another dispatcher. If that actor's name {@linkplain
+   * #nameInGroup contains a group}, the key is the hash code of the group name. Otherwise the key
+   * is that actor's uid.
    */
   public static int loopKey(Runnable mailbox) {
     var top = ((Mailbox) mailbox).actor();

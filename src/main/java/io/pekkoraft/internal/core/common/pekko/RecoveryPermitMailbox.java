@@ -13,15 +13,22 @@ import org.apache.pekko.persistence.RecoveryPermitter;
 import scala.Option;
 
 /**
- * The mailbox of the actor that enforces {@code max-concurrent-recoveries}. It answers the peers
- * itself, so that they neither wait nor count. Otherwise, entities that wait for a replica could
- * hold all permits, while the replica waits for one.
+ * The mailbox of Pekko's recovery permitter, the actor that enforces {@code
+ * max-concurrent-recoveries}. The mailbox itself grants the permit requests of Raft peers, so peers
+ * neither wait for a permit nor count toward the limit.
+ *
+ * <p>Without this mailbox, a deadlock would be possible: recovering entities could hold all permits
+ * while they wait for a replica of the event store, and the replica's peer would wait for a permit
+ * to recover its log.
  */
 public final class RecoveryPermitMailbox implements MailboxType {
-  /** A classic persistent actor that recovers without a permit. */
+  /**
+   * Marks a classic persistent actor whose recovery is exempt from {@code
+   * max-concurrent-recoveries}.
+   */
   public interface Exempt {}
 
-  /** Pekko requires this signature. */
+  /** Creates the mailbox type. The parameters are unused, but Pekko requires this signature. */
   public RecoveryPermitMailbox(ActorSystem.Settings settings, Config config) {}
 
   @Override
@@ -31,10 +38,12 @@ public final class RecoveryPermitMailbox implements MailboxType {
   }
 
   /**
-   * @throws IllegalStateException if Pekko's actor has another mailbox
+   * Checks that Pekko's recovery permitter uses this mailbox.
+   *
+   * @throws IllegalStateException if the recovery permitter has a different mailbox
    */
   public static void requireInUse(ActorSystem system) {
-    Persistence.get(system).recoveryPermitter(); // Starts the actor.
+    Persistence.get(system).recoveryPermitter(); // This call starts the permitter actor.
     MailboxHooks.require(
         system, RecoveryPermitMailbox.class, "entities and replicas could wait for each other");
   }

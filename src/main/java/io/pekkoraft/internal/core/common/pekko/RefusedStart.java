@@ -4,11 +4,20 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.CoordinatedShutdown;
 
-/** The reason of the shutdown after an extension has failed. Pekko's own reason has exit code 0. */
+/**
+ * The reason for a coordinated shutdown after an extension of this library has failed to start.
+ * {@code reference.conf} assigns exit code 1 to this reason. With the reason that Pekko would use,
+ * the process would exit with code 0 despite the failure.
+ */
 public enum RefusedStart implements CoordinatedShutdown.Reason {
   START_REFUSED;
 
-  /** Runs a step of a library extension, whose exception ends the actor system. */
+  /**
+   * Runs a startup step of a library extension, and returns its result. If the step throws an
+   * exception, this method starts the coordinated shutdown with {@link #START_REFUSED} (provided
+   * that terminating the actor system would run that shutdown), and rethrows the exception, which
+   * terminates the actor system.
+   */
   public static <T> T guard(ClassicActorSystemProvider system, Supplier<T> step) {
     try {
       return step.get();

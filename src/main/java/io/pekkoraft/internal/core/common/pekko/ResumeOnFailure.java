@@ -9,9 +9,9 @@ import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Logs an exception of an actor, which then goes on with its next message. Pekko's {@code
- * Behaviors.supervise} does the same, but code that is compiled against it does not link with Pekko
- * 1.0.
+ * An interceptor that logs an exception thrown by an actor, and lets the actor continue with its
+ * next message. Pekko's {@code Behaviors.supervise} can do the same, but code that is compiled
+ * against it does not link with Pekko 1.0.
  */
 public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
   private final Function<RuntimeException, Behavior<M>> recovery;
@@ -21,7 +21,10 @@ public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
     this.recovery = recovery;
   }
 
-  /** Shows a simulation the failures that the recovery would hide from it. */
+  /**
+   * An actor system setup that reports each caught exception to an observer. A simulation uses it
+   * to detect failures that would otherwise go unnoticed, because the actor resumes.
+   */
   public static final class FailureObserver extends Setup {
     private final Consumer<Throwable> observer;
 
@@ -30,13 +33,18 @@ public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
     }
   }
 
-  /** Keeps the state, which may be half-changed. So no stored data may depend on that state. */
+  /**
+   * Wraps a behavior so that it resumes with its current state after an exception. The failed
+   * message may have left that state partly updated, so no stored data may depend on the state.
+   */
   public static <M> Behavior<M> around(Class<M> messages, Behavior<M> behavior) {
     return around(messages, behavior, failure -> Behaviors.same());
   }
 
   /**
-   * @param recovery discards the state that may be half-changed, and returns the next behavior
+   * Wraps a behavior so that it continues with the result of {@code recovery} after an exception.
+   *
+   * @param recovery discards any state that may be partly updated, and returns the next behavior
    */
   public static <M> Behavior<M> around(
       Class<M> messages, Behavior<M> behavior, Function<RuntimeException, Behavior<M>> recovery) {

@@ -6,14 +6,22 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * Carries OpenTelemetry's context from a request to its reply. The Java agent follows messages and
- * tasks, but neither our connections nor our batches. So without this class, a reply would have no
- * context, or that of another request in its batch, with that user's baggage.
+ * Propagates the OpenTelemetry context from a request to its reply.
  *
- * <p>The library does not depend on OpenTelemetry. Without it, this class does nothing.
+ * <p>The OpenTelemetry Java agent follows actor messages and executor tasks, but it cannot follow a
+ * request through this library's connections and batches. Without this class, a reply would have no
+ * context, or the context of another request in the same batch, including the baggage of that
+ * request's user.
+ *
+ * <p>The library does not depend on OpenTelemetry, and calls it by reflection. If OpenTelemetry is
+ * absent, this class does nothing.
  */
 public final class TraceContext {
-  /** The agent's copy comes first, because an application with the agent need not have the API. */
+  /**
+   * The names under which OpenTelemetry's {@code Context} class is looked up, in order. The Java
+   * agent's shaded copy comes first, because an application that runs with the agent does not need
+   * to have the OpenTelemetry API.
+   */
   private static final List<String> CLASS_NAMES =
       List.of(
           "io.opentelemetry.javaagent.shaded.io.opentelemetry.context.Context",
@@ -37,7 +45,10 @@ public final class TraceContext {
     }
   }
 
-  /** Makes a callback run in the context that is current now, whichever thread calls it. */
+  /**
+   * Wraps a callback so that it runs in the OpenTelemetry context that is current now, regardless
+   * of which thread calls it.
+   */
   @SuppressWarnings("unchecked") // The wrapper has the type of the callback.
   public static <R> BiConsumer<R, Throwable> wrap(BiConsumer<R, Throwable> callback) {
     if (API.isEmpty()) {
@@ -47,7 +58,8 @@ public final class TraceContext {
       var context = API.get().current().invoke(null);
       return (BiConsumer<R, Throwable>) API.get().wrapConsumer().invoke(context, callback);
     } catch (ReflectiveOperationException e) {
-      return callback; // A fault of tracing must not fail a write.
+      // Continue without the context, because a tracing error must not fail a write.
+      return callback;
     }
   }
 }

@@ -15,7 +15,7 @@ import java.util.random.RandomGenerator;
  *     off
  */
 public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor) {
-  /** A timeout that is not extended on a busy machine. */
+  /** Creates an election timeout that is not extended on a busy machine. */
   public ElectionTimeout(Duration min, Duration max) {
     this(min, max, 1);
   }
@@ -36,9 +36,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * The additional time that a peer waits before it becomes a candidate, if {@code rank} voters
-   * have a higher priority (see {@link LeaderPriorities}). The delay is at most {@code max}, so
-   * that a group soon has a leader when its preferred peers are down.
+   * Returns the additional time that a peer waits before it becomes a candidate, if {@code rank}
+   * voters have a higher priority than the peer (see {@link LeaderPriorities}). The delay is at
+   * most {@code max}, so that a group soon has a leader when its preferred peers are down.
    */
   public Duration priorityDelay(int rank) {
     if (rank == 0) {
@@ -49,15 +49,16 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * How long a peer waits before it becomes a candidate, after it was told that its group has no
-   * leader. The peers that become candidates earlier can win an election in this time.
+   * Returns how long a peer waits before it becomes a candidate, after it was notified that its
+   * group has no leader. The peers wait for different times, so that an earlier candidate can win
+   * the election before the next one starts.
    *
-   * <p>The wait is {@code initialWait}, plus a quarter of {@code current.min} for each earlier
+   * <p>The delay is {@code initialWait}, plus a quarter of {@code current.min} for each earlier
    * candidate, plus a random time of up to an eighth of {@code min}.
    *
    * @param initialWait the time for which even the first candidate waits
-   * @param place the number of peers that become candidates before this one
-   * @param current the timeout in use, which may be extended on a busy machine
+   * @param place the number of peers that become candidates before this peer
+   * @param current the election timeout in use, which may have been extended on a busy machine
    */
   public Duration staggeredDelay(
       Duration initialWait, int place, ElectionTimeout current, RandomGenerator random) {
@@ -67,9 +68,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * The timeout to use after another peer was silent for {@code silence} although it was running.
-   * {@code min} is extended to twice the silence, but at most by the factor {@code
-   * maxExtensionFactor}.
+   * Returns the election timeout to use after another peer sent no message for the duration {@code
+   * silence} although it was running. {@code min} is extended to twice that duration, but at most
+   * by the factor {@code maxExtensionFactor}.
    */
   public ElectionTimeout extendedFor(Duration silence) {
     var required = requiredMin(silence);
@@ -80,28 +81,34 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
     return atLeast(required.compareTo(longest) < 0 ? required : longest);
   }
 
-  /** Whether {@code maxExtensionFactor} allows a timeout of twice {@code silence}. */
+  /**
+   * Returns true if {@code maxExtensionFactor} allows {@code min} to be extended to twice {@code
+   * silence}.
+   */
   public boolean canExtendFor(Duration silence) {
     return requiredMin(silence).compareTo(longestMin()) <= 0;
   }
 
-  /** Avoids {@link Duration#multipliedBy}, which computes with {@code BigDecimal}. */
+  /**
+   * Returns {@code min} multiplied by {@code maxExtensionFactor}. This method avoids {@link
+   * Duration#multipliedBy}, which computes with {@code BigDecimal}.
+   */
   private Duration longestMin() {
     return Duration.ofSeconds(
         min.getSeconds() * maxExtensionFactor, (long) min.getNano() * maxExtensionFactor);
   }
 
   /**
-   * The {@code min} that is needed to tolerate {@code silence} from a running peer: twice the
-   * silence.
+   * Returns the value of {@code min} that is needed to tolerate a running peer that sends no
+   * message for the duration {@code silence}. The result is twice that duration.
    */
   private static Duration requiredMin(Duration silence) {
     return silence.plus(silence);
   }
 
   /**
-   * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code
-   * lowerBound}.
+   * Returns an election timeout whose {@code min} is at least {@code lowerBound}. If necessary,
+   * {@code min} and {@code max} are extended by the same factor.
    */
   public ElectionTimeout atLeast(Duration lowerBound) {
     if (lowerBound.compareTo(min) <= 0) {
@@ -112,7 +119,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
         lowerBound, Duration.ofNanos((long) Math.ceil(max.toNanos() * factor)), maxExtensionFactor);
   }
 
-  /** A random timeout between {@code min} and {@code max}. */
+  /** Returns a random timeout between {@code min} (inclusive) and {@code max} (exclusive). */
   public Duration draw(RandomGenerator random) {
     return Duration.ofNanos(random.nextLong(min.toNanos(), max.toNanos()));
   }

@@ -3,17 +3,27 @@ package io.pekkoraft.internal.core.common.settings;
 import com.typesafe.config.Config;
 
 /**
- * Tells which of the library's files a configuration includes. They set only single values. A list
- * would replace Pekko's wherever the application's settings are resolved before Pekko's defaults
- * are added, so the extensions are listed in {@code reference.conf}, and ask here.
+ * Detects which of the library's configuration files, such as {@code pekko-raft-cluster.conf}, an
+ * application has included.
+ *
+ * <p>These files set only single values, and cannot add to Pekko's lists of extensions: if the
+ * application's settings are resolved before Pekko's defaults are added, a list in an included file
+ * would replace Pekko's list. The library's extensions are therefore always listed in {@code
+ * reference.conf}, and they use this class to find out whether they are needed.
  */
 public final class IncludedConfigs {
-  /** The answer to any request for the journal on a node that is {@link #isWithoutJournal}. */
+  /**
+   * The error message for any request that needs the replicated journal on a node for which {@link
+   * #isWithoutJournal} is true.
+   */
   public static final String NO_JOURNAL =
       "This cluster has no journal: its nodes include \"pekko-raft-cluster\", so it runs only"
           + " machine groups. To add the journal, see docs/raft/on-the-cluster.md.";
 
-  /** A setting that only {@code pekko-raft-cluster.conf} has. */
+  /**
+   * A setting that only {@code pekko-raft-cluster.conf} defines. Its presence shows that the file
+   * was included.
+   */
   private static final String CLUSTER_MARK = "pekko.actor.mailbox.raft-first-seed";
 
   private IncludedConfigs() {}
@@ -23,8 +33,10 @@ public final class IncludedConfigs {
   }
 
   /**
-   * Whether the application has chosen a cluster without the journal. An application with neither
-   * include may still start the event store through {@code RaftStore}.
+   * Returns true if the application has included the cluster configuration but not the
+   * configuration of the replicated journal. The result is false for an application that includes
+   * neither file, because such an application may still start the event store through {@code
+   * RaftStore}.
    */
   public static boolean isWithoutJournal(Config config) {
     return hasCluster(config) && !hasPersistence(config);
@@ -34,12 +46,18 @@ public final class IncludedConfigs {
     return config.hasPath(CLUSTER_MARK);
   }
 
-  /** Returns the settings with which an actor system starts no node, and opens no file or port. */
+  /**
+   * Returns {@code config} without this library's settings. An actor system that uses the result
+   * starts no Raft node, so the library opens no file or port.
+   */
   public static Config withoutNode(Config config) {
     return config.withoutPath("pekko-raft").withoutPath(CLUSTER_MARK);
   }
 
-  /** Whether a value is that of {@code pekko-raft-cluster.conf}, and not the application's own. */
+  /**
+   * Returns true if the value of {@code key} comes from {@code pekko-raft-cluster.conf}, which
+   * means that the application has not overridden it.
+   */
   public static boolean isFromClusterInclude(Config config, String key) {
     return "pekko-raft-cluster.conf".equals(config.getValue(key).origin().resource());
   }

@@ -9,49 +9,63 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * Limits of peers, clients and nodes that are no settings, because no application should have to
- * change them. The simulator and the tests replace them, so that short runs reach them.
+ * Limits of peers, clients and nodes that are not offered as settings, because no application
+ * should have to change them. The simulator and the tests override them, so that short runs reach
+ * the limits.
  *
- * <p>A simulation takes them among its settings ({@link #allowedIn}). An actor system takes them
- * from a section of their own: {@code pekko-raft.limits-for-tests.wal.segment-size = 64 KiB}. Any
- * release may change or remove them.
+ * <p>A simulation accepts the limits among its ordinary settings (see {@link #allowedIn}). An actor
+ * system reads them from a separate section, for example {@code
+ * pekko-raft.limits-for-tests.wal.segment-size = 64 KiB}. Any release may change or remove these
+ * limits.
  *
- * @param maxApplyBatch the number of entries that a peer applies before it handles other messages
- * @param replication limits for the messages in flight to a follower
- * @param quorumFirst whether a busy leader sends entries at once only to its fastest quorum, and to
- *     the other voters with its heartbeats; empty if only the groups of the event store do so
- * @param maxPendingCommands the number of a leader's commands without a reply
- * @param maxPendingBytes the total size of a leader's commands without a reply, unless one command
- *     may be larger
- * @param maxPendingReads the number of reads without a reply at each peer
- * @param readIndexRefresh how often a follower asks for a read index although no read waits; zero
- *     for never
- * @param maxWriteBytes the size of the entries in one write; a larger batch is written alone
- * @param snapshotMinEntries the least number of entries between two snapshots, unless {@code
+ * @param maxApplyBatch the maximum number of entries that a peer applies before it handles other
+ *     messages
+ * @param replication the limits for the messages in flight to a follower
+ * @param quorumFirst whether a busy leader sends new entries immediately only to its fastest
+ *     quorum, and sends them to the other voters with its heartbeats. If empty, only the groups of
+ *     the event store do so
+ * @param maxPendingCommands the maximum number of commands that a leader has accepted but not yet
+ *     answered
+ * @param maxPendingBytes the maximum total size of the commands that a leader has accepted but not
+ *     yet answered. If the maximum size of a single command is larger, that size is used instead
+ * @param maxPendingReads the maximum number of unanswered reads at each peer
+ * @param readIndexRefresh how often a follower requests a read index although no read is waiting,
+ *     so that it can tell how stale its state is. Zero disables these requests
+ * @param maxWriteBytes the maximum size of the entries in one write to the journal. A larger batch
+ *     is written on its own
+ * @param snapshotMinEntries the minimum number of entries between two snapshots, unless {@code
  *     snapshots.max-entries} is lower
- * @param snapshotMaxBytes the size of the entries after which a small state gets a snapshot
- * @param snapshotRetryAfter the longest wait after a failed snapshot
- * @param snapshotTransfer limits for sending a snapshot to a follower
- * @param pinBytes how far the entries for a follower that gets a snapshot may exceed {@code
- *     snapshots.keep-size} at first
- * @param removalNoticeHeartbeats the number of heartbeats that tell a peer of its removal
- * @param catchUpTimeout how long a new voter may make no progress before the change is refused
- * @param sessions when sessions expire, and how many commands of one may be in flight
- * @param clientMaxInFlight the number of commands in flight that a session's client sends
- * @param clientMaxPending the number of requests without a reply at a session's client
- * @param clientResendAfter how long a client waits for a peer before it asks again
+ * @param snapshotMaxBytes the total size of the applied entries after which a peer with a small
+ *     state takes a snapshot
+ * @param snapshotRetryAfter the maximum time that a peer waits before it retries a failed snapshot
+ * @param snapshotTransfer the limits for sending a snapshot to a follower
+ * @param pinBytes the maximum number of bytes of log entries that a leader keeps in addition to
+ *     {@code snapshots.keep-size} for a follower that is receiving a snapshot
+ * @param removalNoticeHeartbeats the number of heartbeats with which a leader notifies a peer that
+ *     it has been removed
+ * @param catchUpTimeout how long a new voter may make no progress before the membership change is
+ *     rejected
+ * @param sessions the limits of client sessions: when they expire, and how many commands of a
+ *     session may be in flight
+ * @param clientMaxInFlight the maximum number of commands that a session's client has in flight
+ * @param clientMaxPending the maximum number of unanswered requests at a session's client
+ * @param clientResendAfter how long a client waits for a peer's reply before it resends the request
  * @param clientStartTimeout how long requests wait for the first leader of a group that has just
- *     been spawned, in addition to {@code client.timeout}. Its peers first open their journals, and
- *     a new group waits for all its nodes
- * @param maxSubscribers the number of subscriptions of an actor system, and of waiting subscribers
- *     at which a peer admits no more. Their polls take a quarter of a node's requests in flight
- * @param subscriptionTimeout how long a subscription goes on while no peer serves it
+ *     been spawned, in addition to {@code client.timeout}. The extra time is needed because the
+ *     peers must first open their journals, and a new group waits for all its nodes
+ * @param maxSubscribers the maximum number of subscriptions of an actor system, and also the number
+ *     of waiting subscribers at which a peer admits no more. The polls of this many subscribers use
+ *     a quarter of the requests that a node may have in flight
+ * @param subscriptionTimeout how long a subscription stays active while no peer serves it
  * @param lagThreshold the number of entries that a peer may be behind before it counts as lagging
- * @param stateCheckInterval how often the peers compare their states while commands arrive
- * @param roundTripMaxBytes the largest state that a peer serializes and reads back between its
- *     snapshots; zero for none
- * @param maxTimeoutExtension the factor by which a busy machine may extend the election timeout
- * @param restartBackoff the wait before a failed peer is restarted, or an entry is applied again
+ * @param stateCheckInterval how often the peers compare the states of their state machines while
+ *     commands arrive
+ * @param roundTripMaxBytes the maximum size of a state that a peer serializes and reads back as a
+ *     check between its snapshots. Zero disables the check
+ * @param maxTimeoutExtension the maximum factor by which the election timeout is extended on a busy
+ *     machine
+ * @param restartBackoff the delay before a failed peer is restarted, or before applying an entry is
+ *     retried
  * @param node the limits that apply to a whole actor system
  */
 public record InternalLimits(
@@ -84,11 +98,12 @@ public record InternalLimits(
     Backoff restartBackoff,
     NodeLimits node) {
 
-  /** The wait between two attempts of a request while there is no leader. */
+  /** The delay between two attempts of a request while the group has no leader. */
   public static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
 
   /**
-   * How long a stopping peer may take to transfer leadership; Pekko's shutdown phase allows 5 s.
+   * How long a stopping peer may take to transfer leadership. This must fit into a phase of Pekko's
+   * coordinated shutdown, which allows 5 seconds.
    */
   public static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
 
@@ -101,7 +116,7 @@ public record InternalLimits(
   private static final int KIB = 1024;
   private static final int MIB = 1024 * KIB;
 
-  /** The section of {@code pekko-raft} that has the limits of a test. */
+  /** The subsection of {@code pekko-raft} in which a test overrides these limits. */
   private static final String SECTION = "limits-for-tests";
 
   private static final List<String> KEYS = keys();
@@ -115,8 +130,9 @@ public record InternalLimits(
   }
 
   /**
-   * Moves the limits among {@code settings} to where they take effect, so that one text describes a
-   * peer under test.
+   * Returns a copy of {@code settings} in which the keys of these limits have been moved to the
+   * subsection {@code limits-for-tests}, where they take effect. A test can thus configure a peer
+   * with a single text that mixes ordinary settings and limits.
    */
   public static Config allowedIn(Config settings) {
     var moved = settings;
@@ -128,20 +144,28 @@ public record InternalLimits(
     return moved;
   }
 
-  /** Whether a key, relative to {@code pekko-raft}, replaces one of these limits. */
+  /**
+   * Returns true if {@code key}, which is relative to {@code pekko-raft}, overrides one of these
+   * limits.
+   */
   static boolean isReplacedBy(String key) {
     return key.startsWith(SECTION + ".") && KEYS.contains(key.substring(SECTION.length() + 1));
   }
 
   /**
-   * @param config the whole configuration of an actor system
+   * Reads the limits that apply to a whole actor system.
+   *
+   * @param config the whole configuration of the actor system
    */
   public static NodeLimits ofNode(Config config) {
     return of(config.getConfig("pekko-raft")).node();
   }
 
   /**
-   * @param settings the section {@code pekko-raft}
+   * Reads the limits. A limit that the subsection {@code limits-for-tests} does not override has
+   * its default value.
+   *
+   * @param settings the configuration section {@code pekko-raft}
    */
   public static InternalLimits of(Config settings) {
     var section = settings.hasPath(SECTION) ? settings.getConfig(SECTION) : ConfigFactory.empty();
@@ -220,19 +244,25 @@ public record InternalLimits(
   /**
    * The limits that apply to a whole actor system.
    *
-   * @param walSegmentBytes the size of one file of the WAL. With larger ones, writes wait longer
-   *     while space is freed; the WAL takes at most twice the size of its events plus 11 segments
-   * @param walMetricsFactory the name of a class that observes the WAL instead of its metrics
-   * @param shutdownTimeout how long a node that is shutting down still answers earlier requests;
-   *     Pekko's phase {@code service-unbind} allows 5 s
-   * @param metricsInterval how often the peers' status is read for the gauges; below the usual
-   *     intervals of Prometheus
-   * @param tlsReloadInterval the time after which new connections use replaced certificates
-   * @param scrubRate the bytes per second that the scrub reads, if it then ends in time
-   * @param scrubMaxRate the bytes per second that it reads at most; enough for 5 TiB a day
-   * @param archiveScrubInterval how often the whole archive is read to find damage
-   * @param maxDiscardedCalls of a view's handler for one envelope, before the next call blocks its
-   *     thread until its rows are loaded
+   * @param walSegmentBytes the size of one segment file of the write-ahead log (WAL). With larger
+   *     segments, writes wait longer while space is freed. The WAL occupies at most twice the size
+   *     of its events plus 11 segments
+   * @param walMetricsFactory the name of a class that observes the WAL in place of the usual WAL
+   *     metrics
+   * @param shutdownTimeout how long a node that is shutting down continues to answer the requests
+   *     that it received earlier. Pekko's phase {@code service-unbind} allows 5 seconds
+   * @param metricsInterval how often the status of the peers is read to update the gauges. The
+   *     default is shorter than the usual scrape intervals of Prometheus
+   * @param tlsReloadInterval the time after which new connections use certificates that have been
+   *     replaced
+   * @param scrubRate the number of bytes per second that the scrub (the background verification of
+   *     the event store's data) reads, if that rate is enough to complete a scrub pass in time
+   * @param scrubMaxRate the number of bytes per second up to which the scrub raises its rate. The
+   *     default is enough for 5 TiB a day
+   * @param archiveScrubInterval how often the whole backup archive is read to detect corruption
+   * @param maxDiscardedCalls the maximum number of calls of a view's handler for one envelope that
+   *     are discarded because the handler read rows that were not loaded yet. The next call then
+   *     blocks its thread until the rows are loaded
    */
   public record NodeLimits(
       int walSegmentBytes,
@@ -246,18 +276,24 @@ public record InternalLimits(
       int maxDiscardedCalls) {}
 
   /**
-   * Limits for the messages in flight to each follower.
+   * The limits for the replication messages in flight to each follower.
    *
-   * @param maxBatchBytes the size of the entries in one message; a larger entry is sent alone
-   * @param maxInFlightMessages the number of unacknowledged messages
+   * @param maxBatchBytes the maximum size of the entries in one message. A larger entry is sent on
+   *     its own
+   * @param maxInFlightMessages the maximum number of unacknowledged messages
    * @param maxInFlightBytes the number of unacknowledged bytes at which the leader stops sending
    */
   public record Replication(int maxBatchBytes, int maxInFlightMessages, long maxInFlightBytes) {}
 
-  /** A wait that begins with {@code min} and doubles with each failure, up to {@code max}. */
+  /**
+   * An exponential backoff: a delay that starts at {@code min} and doubles with each failure, up to
+   * {@code max}.
+   */
   public record Backoff(Duration min, Duration max) {
     /**
-     * @param earlierFailures the number of consecutive failures before this one
+     * Returns the delay before the next attempt after a failure.
+     *
+     * @param earlierFailures the number of consecutive failures before the current failure
      */
     public Duration delayAfterFailure(int earlierFailures) {
       var wait = min;

@@ -24,7 +24,7 @@ public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
     return byPeer.getOrDefault(peer, 0);
   }
 
-  /** The number of {@code voters} with a higher priority than {@code peer}. */
+  /** Returns the number of {@code voters} that have a higher priority than {@code peer}. */
   public int rank(PeerId peer, Set<PeerId> voters) {
     if (byPeer.isEmpty()) {
       return 0; // Fast path: this method runs for each message from the leader.
@@ -40,8 +40,8 @@ public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
   }
 
   /**
-   * The voter with the highest priority; empty if no voter has a higher priority than {@code
-   * leader}.
+   * Returns the voter with the highest priority, or empty if no voter has a higher priority than
+   * {@code leader}.
    */
   public Optional<PeerId> preferredTo(PeerId leader, Set<PeerId> voters) {
     var best = leader;

@@ -4,14 +4,23 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 
 /**
- * The sizes of a peer's log that may be {@code auto}. The groups of the event store then share an
- * amount for the node, because one group takes all the writes that would be spread over many.
+ * The two size limits of a peer's log whose settings accept the value {@code auto}.
+ *
+ * <p>For most groups, {@code auto} stands for a default size per group. The groups of the event
+ * store divide a larger amount among themselves instead, because the fewer groups there are, the
+ * more of the store's writes each group receives.
  */
 public enum LogSize {
-  /** Decides how long a node may be down until it needs a copy of the whole replica. */
+  /**
+   * The size of the entries that a peer keeps on disk for lagging peers after a snapshot. It
+   * determines how long a node can be down before the node needs a copy of the whole replica.
+   */
   KEPT("snapshots.keep-size", 64L << 20, 1L << 30),
 
-  /** Also decides how far a follower may lag until its entries are read from the WAL. */
+  /**
+   * The maximum size of the log in memory. It also determines how far a follower can lag before its
+   * entries must be read from the write-ahead log.
+   */
   MAX("snapshots.max-log-size", 128L << 20, 2L << 30);
 
   private final String key;
@@ -24,7 +33,10 @@ public enum LogSize {
     this.eventStoreBytes = eventStoreBytes;
   }
 
-  /** Reads the size from the section {@code pekko-raft}. */
+  /**
+   * Reads this size in bytes from the configuration section {@code pekko-raft}. The value {@code
+   * auto} yields the default for a single group outside the event store.
+   */
   public long bytes(Config raft) {
     return isAuto(raft) ? plainGroupBytes : raft.getBytes(key);
   }
@@ -34,8 +46,10 @@ public enum LogSize {
   }
 
   /**
-   * Replaces {@code auto} by the share of one group of the event store. It is at least that of a
-   * plain group, because a node has only some of very many groups.
+   * Returns the section {@code pekko-raft} with each size that is {@code auto} replaced by the
+   * share of one of the event store's {@code groups}. The share is never less than the default for
+   * a group outside the event store, because a node hosts only some of the groups if there are very
+   * many.
    */
   public static Config sharedAmong(int groups, Config raft) {
     var shared = raft;

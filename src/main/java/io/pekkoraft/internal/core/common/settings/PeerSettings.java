@@ -64,18 +64,24 @@ public record PeerSettings(
     }
   }
 
-  /** Reads the settings of an actor system. */
+  /** Reads the peer settings from the configuration of an actor system. */
   public static PeerSettings create(ActorSystem<?> system) {
     Objects.requireNonNull(system, "system must not be null");
     return create(DataDirectory.settingsOf(system));
   }
 
-  /** Reads the settings of an actor system, with other values for some of them. */
+  /**
+   * Reads the peer settings from the configuration of an actor system. The values in {@code
+   * overrides}, whose keys are relative to {@code pekko-raft}, take precedence.
+   */
   public static PeerSettings create(ActorSystem<?> system, Config overrides) {
     return create(overrides.withFallback(DataDirectory.settingsOf(system)));
   }
 
-  /** Reads the section {@code pekko-raft}. */
+  /**
+   * Reads the peer settings from {@code config}, which is the content of the section {@code
+   * pekko-raft}.
+   */
   public static PeerSettings create(Config config) {
     UnknownSettingsCheck.refuseInSection(config);
     var limits = InternalLimits.of(config);
@@ -164,8 +170,9 @@ public record PeerSettings(
     }
 
     /**
-     * The lease duration: after each message from its leader, a follower promises to elect no other
-     * leader for this long, measured by the follower's clock; zero if leases are off.
+     * Returns the lease duration, or zero if leases are disabled. After each message from its
+     * leader, a follower promises not to elect another leader for this duration, measured by the
+     * follower's clock.
      */
     public Duration leaseDuration(ElectionTimeout timeout) {
       return lease ? timeout.min() : Duration.ZERO;
@@ -173,12 +180,13 @@ public record PeerSettings(
   }
 
   /**
-   * Limits of notifications.
+   * The limits of notifications, which are the values that a state machine publishes to
+   * subscribers.
    *
-   * @param bufferBytes the size of the latest published values that each peer keeps
-   * @param maxSubscribers the number of subscriptions of an actor system, and the number of waiting
-   *     subscribers at which a peer admits no more
-   * @param timeout how long a subscription goes on while no peer serves it
+   * @param bufferBytes the total size of the most recently published values that each peer keeps
+   * @param maxSubscribers the maximum number of subscriptions of an actor system, and also the
+   *     number of waiting subscribers at which a peer admits no more
+   * @param timeout how long a subscription stays active while no peer serves it
    */
   public record Notifications(long bufferBytes, int maxSubscribers, Duration timeout) {
     public Notifications {
@@ -192,14 +200,17 @@ public record PeerSettings(
    * @param directory the directory of the snapshot files; each peer uses a subdirectory
    * @param policy when a peer takes a snapshot, and how much of the log it keeps
    * @param maxLogBytes the maximum size of the log in memory; at least {@link
-   *     SnapshotPolicy#maxBytes}. While the log is larger, a leader refuses commands until it has
+   *     SnapshotPolicy#maxBytes}. While the log is larger, a leader rejects commands until it has
    *     taken a snapshot and discarded entries
-   * @param logGrowsWithState whether a large state raises {@code maxLogBytes}, because the setting
-   *     is {@code auto}
+   * @param logGrowsWithState true if the limit of the log is raised above {@code maxLogBytes} for a
+   *     large state. This is the case if {@code snapshots.max-log-size} is {@code auto}
    */
   public record Snapshots(
       String directory, SnapshotPolicy policy, long maxLogBytes, boolean logGrowsWithState) {
-    /** The limit of the log if the last snapshot has this size. */
+    /**
+     * Returns the maximum size of the log in memory for a peer whose last snapshot has the size
+     * {@code snapshotBytes}.
+     */
     public long maxLogBytesFor(long snapshotBytes) {
       return logGrowsWithState
           ? Math.max(maxLogBytes, SnapshotPolicy.logBytesFor(snapshotBytes))
@@ -222,7 +233,10 @@ public record PeerSettings(
    * @param setting the id of a Pekko Persistence journal plugin, or {@code auto}
    */
   public record Wal(String setting) {
-    /** The id of the embedded journal. */
+    /**
+     * The plugin id of the library's embedded journal, which is used if the setting is {@code
+     * auto}.
+     */
     public static final String EMBEDDED = "pekko-raft.local-journal";
 
     public boolean isAuto() {
@@ -239,10 +253,10 @@ public record PeerSettings(
    *
    * @param timeout how long a request of a {@code RaftGroup} or a {@code RaftClient} may take
    * @param startTimeout extra time, added to {@code timeout}, for requests that are sent after a
-   *     {@code RaftGroup} has spawned its peers and before it knows its first leader
-   * @param resendAfter how long a {@code RaftClient} waits for a reply before it sends a request
-   *     again; also how long a {@code RaftClient} or a {@code RaftGroup} waits for each peer while
-   *     it searches for the leader; 1 s
+   *     {@code RaftGroup} has spawned its peers and before it has found its first leader
+   * @param resendAfter how long a {@code RaftClient} waits for a reply before it resends a request,
+   *     and how long a {@code RaftClient} or a {@code RaftGroup} waits for each peer while it
+   *     searches for the leader. This is an internal limit of 1 second
    */
   public record Client(Duration timeout, Duration startTimeout, Duration resendAfter) {
 
@@ -256,9 +270,10 @@ public record PeerSettings(
    *
    * @param priorities which peer should lead; the same for all peers of a group
    * @param returnLeadershipAfter how long a peer with a higher priority must have kept up with the
-   *     log before the leader transfers leadership to that peer; empty for never
-   * @param diskTimeout how long a write may take; after that, a leader transfers leadership, and a
-   *     follower does not become a candidate
+   *     log before the leader transfers leadership to that peer. If empty, the leader does not
+   *     transfer leadership because of priorities
+   * @param diskTimeout how long a write to the journal may take. If a write takes longer, a leader
+   *     transfers leadership, and a follower does not become a candidate
    */
   public record Leadership(
       LeaderPriorities priorities, Optional<Duration> returnLeadershipAfter, Duration diskTimeout) {

@@ -5,20 +5,23 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The phases of Pekko's coordinated shutdown in which a node's peers withdraw from their groups.
- * All are Pekko's own: a further phase needs a change of one of Pekko's lists, which the
- * application or the order of the class path could undo.
+ * The phases of Pekko's coordinated shutdown in which a node's peers withdraw from their groups:
+ * they first transfer leadership, and the node then announces that it is leaving.
  *
- * @param lastUpload when the application has stopped, and the groups still have their quorums;
- *     empty if there is no such phase
+ * <p>Only Pekko's predefined phases are used. Adding a phase would require changing one of Pekko's
+ * configuration lists, and the application or the order of the class path could undo that change.
+ *
+ * @param lastUpload the phase for the last upload to the backup archive, in which the application
+ *     has stopped but the groups still have their quorums; empty if there is no such phase
  */
 public record ShutdownPhases(
     Optional<String> lastUpload, String transferLeadership, String announceLeaving) {
 
   /**
-   * Peers withdraw first, unless they serve the replicated journal or a cluster. Sharded entities
-   * and singletons may persist, send commands and hold leases until the phase {@code
-   * cluster-exiting} ends.
+   * Returns the phases for an actor system. By default, the peers withdraw at the start of the
+   * shutdown. If they serve the replicated journal or a cluster, they withdraw near the end
+   * instead, because sharded entities and singletons may persist events, send commands and hold
+   * leases until the phase {@code cluster-exiting} has completed.
    */
   public static ShutdownPhases of(ActorSystem<?> system) {
     var config = system.settings().config();

@@ -8,32 +8,37 @@ import java.util.function.DoubleSupplier;
  * Decides when a peer takes a snapshot, and how much of the log it keeps afterwards (§7).
  *
  * <p>The cost of a snapshot grows with the state. Writing a map of a million entries and reading it
- * back takes seconds, which is longer than a busy group needs for 100 000 commands. So the interval
- * grows in proportion to the last snapshot, which keeps the cost for each command constant (thesis
- * §5.1.3).
+ * back takes seconds, which is longer than a busy group needs for 100 000 commands. The interval
+ * between snapshots therefore grows in proportion to the size of the last snapshot, which keeps the
+ * cost per command constant (thesis §5.1.3).
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
- *     minEntries}. If the last snapshot is larger than 1 MiB, this number applies to each 512 KiB
- * @param maxBytes the number of bytes of applied entries after which a snapshot is taken; at least
- *     1. If the last snapshot is larger than 1 MiB, the entries must also have 20 times its size,
- *     or fill half of the room for the log
+ *     minEntries}. If the last snapshot is larger than 1 MiB, the threshold is this number of
+ *     entries for each 512 KiB of that snapshot
+ * @param maxBytes the total size of the applied entries after which a snapshot is taken; at least
+ *     1. If the last snapshot is larger than 1 MiB, the entries must also reach either 20 times the
+ *     size of that snapshot or half of the log's size limit
  * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
- *     maxEntries} if that is lower. If the entries have at least 16 MiB, the peer's {@link
- *     #intervalFactor} lowers it. This minimum does not apply when the peer has to free memory,
- *     because its log or the memory budget of its node is full
+ *     maxEntries} if that is lower. If the entries total at least 16 MiB, the minimum is multiplied
+ *     by the peer's {@link #intervalFactor}. The minimum does not apply when the peer has to free
+ *     memory because its log or the memory budget of its node is full
  * @param keepBytes the maximum size in bytes of the entries before the snapshot that stay in the
- *     journal while another peer lacks them, so that this peer does not need the snapshot; at least
- *     0
+ *     journal while another peer is missing them, so that the other peer can catch up without the
+ *     snapshot; at least 0
  */
 public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepBytes) {
   private static final long SMALL_SNAPSHOT_BYTES = 1 << 20;
   private static final int LOG_BYTES_PER_SNAPSHOT_BYTE = 20;
   private static final long SNAPSHOT_BYTES_PER_INTERVAL = 512 << 10;
 
-  /** No {@link #intervalFactor} is smaller than this. */
+  /** The lower bound of {@link #intervalFactor}. */
   private static final double MIN_INTERVAL_FACTOR = 0.5;
 
-  /** Half of the default for {@code maxBytes}, so the least at which that default takes effect. */
+  /**
+   * The total size of the applied entries from which {@code minEntries} is scaled by the peer's
+   * {@link #intervalFactor}. It is half of the default for {@code maxBytes}, and thus the smallest
+   * size at which that default can make a snapshot due.
+   */
   private static final long LARGE_LOG_BYTES = 16 << 20;
 
   private static final long FEW_TIMER_BYTES = 1 << 20;
@@ -60,17 +65,18 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   /**
    * The sizes on which the interval between two snapshots depends, in bytes.
    *
-   * @param lastSnapshot 0 if there is no snapshot
+   * @param lastSnapshot the size of the last snapshot, or 0 if there is no snapshot
    * @param logLimit the size of the log at which a leader rejects commands
    */
   public record Sizes(long lastSnapshot, long logLimit) {}
 
   /**
-   * Whether a snapshot must be taken now.
+   * Returns true if the peer should take a snapshot now.
    *
-   * @param intervalFactor returns the peer's {@link #intervalFactor}. It is called only when a
+   * @param intervalFactor supplies the peer's {@link #intervalFactor}. It is called only when a
    *     snapshot is nearly due
-   * @param mustFreeMemory whether the peer has to free memory
+   * @param mustFreeMemory true if the peer has to free memory. A snapshot is then due as soon as
+   *     one entry has been applied
    */
   public boolean isDue(
       AppliedEntries applied, Sizes sizes, DoubleSupplier intervalFactor, boolean mustFreeMemory) {
@@ -83,8 +89,10 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   }
 
   /**
-   * With large commands, the minimum is the limit that the peers reach last, so it must differ
-   * between them as well.
+   * Returns the minimum number of applied entries before the next snapshot. With large commands,
+   * {@code minEntries} is the last threshold that the peers reach. It is then scaled by the peer's
+   * {@link #intervalFactor} as well, so that the peers do not all take their snapshots at the same
+   * time.
    */
   private double minEntriesFor(AppliedEntries applied, DoubleSupplier intervalFactor) {
     var isNearlyReached =
@@ -105,20 +113,23 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   }
 
   /**
-   * The room that the log needs beside a snapshot of this size. One half is for the entries until
-   * the next snapshot is due, and the other half for those that arrive while it is written.
+   * Returns the log capacity in bytes that a peer needs if its snapshots have the size {@code
+   * snapshotBytes}. One half holds the entries until the next snapshot is due, and the other half
+   * holds the entries that arrive while that snapshot is being written.
    */
   static long logBytesFor(long snapshotBytes) {
     return 2L * LOG_BYTES_PER_SNAPSHOT_BYTE * snapshotBytes;
   }
 
   /**
-   * The factor by which a peer shortens its interval between snapshots, above 0.5 and at most 1.
+   * Returns the factor by which a peer shortens its interval between snapshots. The factor is
+   * greater than 0.5 and at most 1.
    *
    * <p>All peers apply the same entries. With equal intervals, they would all write their snapshots
-   * at the same time, and no quorum would run at full speed. So three voters use the factors 1,
-   * 0.79 and 0.63. The ratios are irrational, so peers that have once taken a snapshot together,
-   * for example after a new version, do not stay in step. A learner uses the factor 1.
+   * at the same time, and no quorum would run at full speed. Each voter therefore has a different
+   * factor: three voters use 1, 0.79 and 0.63. The ratios are irrational, so peers that have once
+   * taken a snapshot together, for example after a new version, do not stay in step. A learner uses
+   * the factor 1.
    */
   public static double intervalFactor(PeerId peer, Collection<PeerId> voters) {
     if (!voters.contains(peer)) {
@@ -129,12 +140,15 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   }
 
   /**
-   * Whether a snapshot that {@link #isDue} should wait, unless memory is short, because it would
-   * write many timers again for few entries. 100 000 timers take about 50 ms of processor time,
-   * which a busy group would otherwise spend twice a second on each peer.
+   * Returns true if a snapshot that {@linkplain #isDue is due} should be postponed, because it
+   * would rewrite many pending timers of the state machine after only a small amount of new
+   * entries. The caller ignores the result if the peer has to free memory.
    *
-   * @param timerBytes the size of the pending timers
-   * @param intervalFactor as in {@link #isDue}
+   * <p>Writing 100 000 timers takes about 50 ms of processor time, which a busy group would
+   * otherwise spend twice a second on each peer.
+   *
+   * @param timerBytes the size of the pending timers in bytes
+   * @param intervalFactor supplies the peer's {@link #intervalFactor}, as in {@link #isDue}
    */
   public static boolean waitsForTimers(
       AppliedEntries applied, long timerBytes, DoubleSupplier intervalFactor) {

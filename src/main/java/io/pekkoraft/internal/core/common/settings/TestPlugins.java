@@ -5,8 +5,9 @@ import java.util.Set;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
- * Recognizes a test that has put Pekko's in-memory plugins on top of the application's settings.
- * Its actor system opens no file and no port of this library by itself.
+ * Detects a test that has overridden the application's persistence settings with Pekko's in-memory
+ * plugins. In the actor system of such a test, this library does not open any file or port
+ * automatically.
  */
 public final class TestPlugins {
   /** The ids of Pekko's journal plugins that keep their events in memory. */
@@ -18,9 +19,14 @@ public final class TestPlugins {
   private TestPlugins() {}
 
   /**
-   * The journal {@code inmem} alone does not count: applications that keep only snapshots or
-   * durable states use it in production. Without the replicated journal, {@code inmem} never
-   * counts, because the application's own plugins then say nothing about its machine groups.
+   * Returns true if the actor system is configured with Pekko's test plugins. This is the case if
+   * the journal or the durable state store is that of the persistence test kit, or if the journal
+   * is {@code inmem} and the snapshot store is also one of Pekko's own.
+   *
+   * <p>The {@code inmem} journal alone does not indicate a test, because applications that store
+   * only snapshots or durable states use it in production. In a cluster without the replicated
+   * journal, {@code inmem} never indicates a test, because the application's persistence plugins
+   * are then unrelated to the state machines that it runs with {@code ClusterRaft}.
    */
   public static boolean areUsedBy(ClassicActorSystemProvider system) {
     var config = system.classicSystem().settings().config();

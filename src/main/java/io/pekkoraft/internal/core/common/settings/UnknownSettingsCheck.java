@@ -10,13 +10,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Refuses the keys under {@code pekko-raft} that are no settings. Ignoring a misspelled or removed
- * one could start a node with an empty data directory, or with other replicas than intended.
+ * Rejects configuration keys under {@code pekko-raft} that are not settings of this library. If a
+ * misspelled or removed key were ignored, a node could start with an empty data directory, or with
+ * different replicas than intended.
  */
 public final class UnknownSettingsCheck {
   private static final String ROOT = "pekko-raft";
 
-  /** Not from {@code ConfigFactory.defaultReference}, which also contains the system properties. */
+  /**
+   * The keys that {@code reference.conf} lists under {@code pekko-raft}. The file is parsed
+   * directly, because {@code ConfigFactory.defaultReference} also contains the system properties.
+   */
   private static final Set<String> LISTED =
       keysOf(
           ConfigFactory.parseResources(
@@ -28,7 +32,7 @@ public final class UnknownSettingsCheck {
       Pattern.compile(
           String.join(
               "|",
-              "[^.]*dispatcher", // An alias of another dispatcher.
+              "[^.]*dispatcher", // A dispatcher setting may be an alias of another dispatcher.
               "([^.]*dispatcher|leadership\\.priorities|demo)\\..+",
               "local-journal\\.event-adapter(s|-bindings)\\..+",
               "persistence\\.(journal|snapshot-store|state)\\..+",
@@ -39,8 +43,10 @@ public final class UnknownSettingsCheck {
   private UnknownSettingsCheck() {}
 
   /**
+   * Checks that every key in the section {@code pekko-raft} is a known setting.
+   *
    * @param section the content of the section {@code pekko-raft}
-   * @throws IllegalArgumentException that names all unknown keys
+   * @throws IllegalArgumentException if there are unknown keys. The message lists all of them
    */
   public static void refuseInSection(Config section) {
     var unknown =
@@ -59,7 +65,10 @@ public final class UnknownSettingsCheck {
     }
   }
 
-  /** Version 0.3.0 had the settings of the placement in the section of the event store. */
+  /**
+   * Returns advice to rename the unknown keys that version 0.3.0 had in the section {@code
+   * event-store} and that are now in the section {@code placement}.
+   */
   private static String adviceForMovedKeys(List<String> unknown) {
     var advice = new StringBuilder();
     for (var key : unknown) {
@@ -71,7 +80,10 @@ public final class UnknownSettingsCheck {
     return advice.toString();
   }
 
-  /** Like {@link #refuseInSection}, for a whole configuration. */
+  /**
+   * Performs the check of {@link #refuseInSection} on the section {@code pekko-raft} of a whole
+   * configuration.
+   */
   public static void refuse(Config config) {
     refuseInSection(config.getConfig(ROOT));
   }

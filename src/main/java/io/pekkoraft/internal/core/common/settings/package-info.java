@@ -1,5 +1,6 @@
 /**
- * The settings of a peer and its clients as checked values, with the rules that follow from them
- * alone. Applications see them only as {@code RaftSettings}.
+ * The settings of a peer and its clients as validated values, together with the rules that depend
+ * only on the settings, such as when a snapshot is due. Applications access these settings only
+ * through {@code RaftSettings}.
  */
 package io.pekkoraft.internal.core.common.settings;

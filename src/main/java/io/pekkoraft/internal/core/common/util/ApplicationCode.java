@@ -1,9 +1,10 @@
 package io.pekkoraft.internal.core.common.util;
 
 /**
- * Calls the application's code. An exception or {@code Error} of that code reaches the caller as an
- * {@link ApplicationFailure}. If a fatal {@code Error} reached the actor system instead, it could
- * end the JVM with all other groups in it.
+ * Calls the application's code, such as a state machine's handler, and wraps any exception or
+ * {@code Error} that the code throws in an {@link ApplicationFailure}. If a fatal {@code Error}
+ * reached the actor system instead, it could shut down the JVM, including all other Raft groups
+ * that run in it.
  */
 public final class ApplicationCode {
   private ApplicationCode() {}
@@ -37,8 +38,8 @@ public final class ApplicationCode {
    */
   public static final class ApplicationFailure extends RuntimeException {
     /**
-     * The number of characters after which messages are truncated. Exception messages are logged,
-     * sent and replicated, and an application may put its whole state into one.
+     * The number of characters after which an exception message is truncated. Exception messages
+     * are logged, sent and replicated, and an application might put its whole state into a message.
      */
     static final int MAX_MESSAGE_LENGTH = 2000;
 
@@ -50,15 +51,15 @@ public final class ApplicationCode {
     }
 
     /**
-     * Whether other peers are expected to fail in the same way. False for failures that depend on
-     * this process, such as a stack overflow, too little memory, a missing class, an interrupt or
-     * an I/O error.
+     * Returns true if other peers are expected to fail in the same way. The result is false for
+     * failures that depend on this process, such as a stack overflow, too little memory, a missing
+     * class, an interrupt or an I/O error.
      */
     public boolean isDeterministic() {
       return deterministic;
     }
 
-    /** Whether a disk, a database or a network has failed. */
+    /** Returns true if the failure was caused by a disk, a database or a network. */
     public boolean isIoError() {
       return IoErrors.caused(getCause());
     }
@@ -83,7 +84,8 @@ public final class ApplicationCode {
     }
 
     /**
-     * Describes an {@code Error} with the place where it was thrown, because it may lack a message.
+     * Returns a description of the exception. For an {@code Error}, which may have no message, the
+     * description includes the location where it was thrown.
      */
     private static String describe(Throwable thrown) {
       try {

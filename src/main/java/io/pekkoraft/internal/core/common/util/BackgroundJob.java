@@ -6,53 +6,63 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Background work that is a list of named states, and advances in short steps: a copy, the scrub,
- * an erasure, the archiver.
+ * Long-running background work that is written as a list of named states and advances in short
+ * steps. Examples are copying a replica, verifying stored data (the scrub), erasing data from disk,
+ * and uploading to the backup archive.
  *
- * <p>Such work waits most of the time, for other nodes or for a rate limit. On a thread of its own,
- * it would need locks for its status, and could not run in the simulator, which has one thread. So
- * a job never waits. A step does what is possible now, and says when the next one is due. A {@link
- * JobActor} runs the steps, and owns the job's fields; a unit test simply calls {@link #step}.
+ * <p>Such work spends most of its time waiting for other nodes or for a rate limit. On a dedicated
+ * thread it would need locks for its status, and it could not run in the single-threaded simulator.
+ * A job therefore never waits: each step does what is possible now, and returns when the next step
+ * is due. A {@link JobActor} runs the steps and owns the job's fields, whereas a unit test simply
+ * calls {@link #step}.
  *
- * <p>Example: an erasure is in the state "waiting for the archive". Its step looks at the backlog,
- * and either returns {@code Next.after(1 s)}, or enters the state "rewriting the files".
+ * <p>For example, an erasure job is in the state "waiting for the archive". Its step checks the
+ * archive's backlog, and either returns {@code Next.after(1 s)} or enters the state "rewriting the
+ * files".
  */
 public interface BackgroundJob {
   /**
-   * Does a bounded piece of work. It may read or write the disk or the object store, but must not
-   * wait for an actor or another node. Work that can take minutes, such as a compaction, goes to
-   * another thread, because the actor system can't terminate during a step.
+   * Performs a bounded amount of work, and returns when the next step is due. A step may read or
+   * write the disk or the object store, but must not wait for an actor or another node. Work that
+   * can take minutes, such as a compaction, must run on another thread, because the actor system
+   * cannot terminate during a step.
    *
-   * <p>A step may come earlier than it was asked for, so each state checks its own condition.
+   * <p>A step may run earlier than the job requested, so each state must check its own condition.
    */
   Next step();
 
-  /** Frees what the job holds. No step follows. */
+  /** Releases the job's resources. No step runs after this call. */
   default void close() {}
 
-  /** When the next step of a job is due. */
+  /** The result of a step, which specifies when the job's next step is due. */
   sealed interface Next {
-    /** As soon as the calls that are waiting have run. */
+    /**
+     * The next step runs as soon as the calls that are waiting in the {@link JobActor} have run.
+     */
     Next NOW = new After(Duration.ZERO);
 
-    /** When the job is {@linkplain JobActor#wake woken}. */
+    /** The next step runs when the job is {@linkplain JobActor#wake woken}. */
     Next IDLE = new Idle();
 
-    /** Never: the job is closed, and its actor stops. */
+    /** The job has finished. No further step runs, the job is closed, and its actor stops. */
     Next END = new End();
 
     static Next after(Duration delay) {
       return new After(delay);
     }
 
-    /** When a stage has completed or failed. The job keeps the stage, and reads its result. */
+    /**
+     * Requests the next step for when {@code stage} has completed or failed. The result is not
+     * passed to the job, so the job must keep the stage and read the result itself.
+     */
     static Next when(CompletionStage<?> stage) {
       return new When(stage);
     }
 
     /**
-     * Goes on with the result of a future if it is there, and otherwise waits for it. If the future
-     * has failed, this throws its original exception.
+     * Applies {@code rest} to the result of {@code future} if the future has completed. Otherwise,
+     * requests the next step for when the future completes. If the future has failed, this method
+     * throws the future's original exception.
      */
     static <T> Next withResultOf(CompletableFuture<T> future, Function<T, Next> rest) {
       return future.isDone() ? rest.apply(CompletionStages.await(future)) : when(future);

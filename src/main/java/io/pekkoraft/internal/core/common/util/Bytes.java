@@ -17,12 +17,12 @@ public record Bytes(byte[] array, int offset, int size) {
     return new Bytes(array, 0, array.length);
   }
 
-  /** A read-only view, positioned at the first byte. */
+  /** Returns a read-only view of this range, positioned at the first byte. */
   public ByteBuffer buffer() {
     return ByteBuffer.wrap(array, offset, size).slice().asReadOnlyBuffer();
   }
 
-  /** A copy of the bytes of this range. */
+  /** Returns a copy of the bytes of this range. */
   public byte[] toArray() {
     return Arrays.copyOfRange(array, offset, offset + size);
   }
@@ -31,7 +31,10 @@ public record Bytes(byte[] array, int offset, int size) {
     target.put(array, offset, size);
   }
 
-  /** Compares in the order of the store's keys: lexicographically, as unsigned bytes. */
+  /**
+   * Compares two ranges lexicographically as unsigned bytes, which is the order of the event
+   * store's keys.
+   */
   public int compareTo(Bytes that) {
     return Arrays.compareUnsigned(
         array, offset, offset + size, that.array, that.offset, that.offset + that.size);

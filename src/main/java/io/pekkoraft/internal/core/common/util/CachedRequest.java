@@ -6,7 +6,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Shares the result of a request among callers, while it runs and for a short time. */
+/**
+ * Shares the result of an asynchronous request among callers, so that frequent callers do not
+ * repeat the request. A caller receives the result of the latest request if that request is still
+ * running or was started at most {@code maxAge} ago. Otherwise a new request is started. This class
+ * is thread-safe.
+ */
 public final class CachedRequest<T> {
   private final SystemClock clock;
   private final Duration maxAge;

@@ -16,12 +16,13 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Runs callbacks of the application on a dispatcher. One task of the dispatcher runs many
- * callbacks. A separate task for each callback would cost more than most callbacks do.
+ * An executor that runs the application's callbacks on a dispatcher, with many callbacks in one
+ * dispatcher task. A separate task for each callback would cost more than most callbacks do.
  *
- * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT},
- * an additional task runs them. After the actor system has terminated, callbacks run in the common
- * pool, because dispatchers and timers have ended.
+ * <p>A callback may block. When the callbacks that are queued behind it have waited for {@link
+ * #MAX_WAIT}, a timer (the backlog check) starts an additional task to run them. After the actor
+ * system has terminated, callbacks run in the common fork-join pool, because dispatchers and timers
+ * have stopped.
  */
 final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private static final ExtensionKey<CallbackExecutor> ID =
@@ -34,7 +35,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private final Executor afterMaxWait;
   private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
 
-  /** The most recently started task; null once that task has emptied the queue. */
+  /** The most recently started task, or null once that task has emptied the queue. */
   private final AtomicReference<@Nullable Task> current = new AtomicReference<>();
 
   private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
@@ -43,14 +44,17 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private volatile boolean hasTerminated;
 
   /**
-   * Whether callbacks that were queued when the backlog check was scheduled are still waiting. If
-   * so, the check starts an additional task.
+   * True if callbacks that were queued when the backlog check was scheduled are still waiting. In
+   * that case the check starts an additional task.
    */
   private volatile boolean hasBacklog;
 
   /**
-   * @param afterMaxWait runs a task after {@link #MAX_WAIT}
-   * @param afterTermination runs the callbacks after {@link #terminated} was called
+   * Creates an executor that runs callbacks on {@code dispatcher}.
+   *
+   * @param afterMaxWait an executor that runs a task after a delay of {@link #MAX_WAIT}
+   * @param afterTermination the executor that runs the callbacks after {@link #terminated} was
+   *     called
    */
   CallbackExecutor(
       Supplier<ExecutionContextExecutor> dispatcher,
@@ -63,7 +67,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   static CallbackExecutor create(ActorSystem<?> system, String dispatcherId) {
     var selector = DispatcherSelector.fromConfig(dispatcherId);
-    // A simulation has only one thread.
+    // A simulation has only one thread, so it must not use the common pool after termination.
     var isSimulated = system.settings().setup().get(SystemClock.Provided.class).isPresent();
     var executor =
         new CallbackExecutor(
@@ -76,12 +80,18 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     return executor;
   }
 
-  /** The executor for the callbacks of clients. */
+  /**
+   * Returns the actor system's shared executor for client callbacks, which runs on {@code
+   * pekko-raft.client-dispatcher}.
+   */
   static CallbackExecutor get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
-  /** Called when the actor system has terminated. */
+  /**
+   * Hands all queued and future callbacks to the {@code afterTermination} executor. This method is
+   * called when the actor system has terminated.
+   */
   void terminated() {
     // Set the flag first: if the loop misses a concurrent callback, execute() sees the flag.
     hasTerminated = true;
@@ -106,7 +116,10 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     }
   }
 
-  /** See {@link RaftDispatchers#withCallbacksTogether}. */
+  /**
+   * Runs {@code work}, and defers starting a task for the callbacks that it submits until it
+   * returns. See {@link RaftDispatchers#withCallbacksTogether}.
+   */
   static boolean together(BooleanSupplier work) {
     var burst = BURST.get();
     burst.isUnderWay = true;
@@ -122,7 +135,11 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     }
   }
 
-  /** Whether the current thread will start a task later, at the end of its burst of callbacks. */
+  /**
+   * Returns true if the current thread is inside {@link #together} and will start this executor's
+   * task when it leaves that method. A thread defers only the first executor to which it submits a
+   * callback.
+   */
   private boolean isPutOff() {
     var burst = BURST.get();
     if (burst.isUnderWay && burst.waiting == null) {
@@ -131,13 +148,19 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     return burst.waiting == this;
   }
 
-  /** What a thread has put off while it runs {@link #together}. */
+  /**
+   * The state of one thread for {@link #together}: whether the thread is inside that method, and
+   * the executor whose task it has deferred.
+   */
   private static final class Burst {
     private boolean isUnderWay;
     private @Nullable CallbackExecutor waiting;
   }
 
-  /** Starts a task unless one is running, and returns whether it has done so. */
+  /**
+   * Starts a task that runs the queued callbacks, unless such a task is already active. Returns
+   * true if a task was started.
+   */
   private boolean startTaskIfIdle() {
     if (current.get() != null) {
       return false;
@@ -159,7 +182,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
       for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
         CallbackExecutor.this.run(next);
       }
-      // A concurrent execute() may have seen this task as running, and so started no new task.
+      // Check the queue again, because a concurrent execute() may have seen this task as running
+      // and therefore started no new task.
       if (current.compareAndSet(this, null) && !callbacks.isEmpty()) {
         startTaskIfIdle();
       }
@@ -188,7 +212,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private void checkBacklog() {
     if (hasBacklog) {
       var currentTask = current.get();
-      // If that task has not started, no thread is free, and more tasks would only pile up.
+      // Start an additional task only if the current task is already running. If it is not, the
+      // dispatcher has no free thread, and further tasks would only pile up.
       if (currentTask == null || currentTask.hasStarted) {
         var task = new Task();
         current.set(task);
@@ -197,7 +222,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
       scheduleBacklogCheck();
     } else {
       isCheckScheduled.set(false);
-      // A concurrent execute() may have seen this check as scheduled, and so scheduled no new one.
+      // Check the queue again, because a concurrent execute() may have seen this check as scheduled
+      // and therefore scheduled no new check.
       if (!callbacks.isEmpty() && isCheckScheduled.compareAndSet(false, true)) {
         beginBacklogCheck();
       }

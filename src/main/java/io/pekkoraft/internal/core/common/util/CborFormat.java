@@ -12,10 +12,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * The format of a record on disk and on the wire: one byte with the format version, and the record
- * in CBOR. Every change of the record needs a new format version.
+ * Encodes and decodes a Java record for storage on disk and for the network. The encoding is one
+ * byte with the format version, followed by the record in CBOR. Every change of the record requires
+ * a new format version.
  *
- * @param name what error messages call the record, such as {@code session table}
+ * @param name the name of the record in error messages, such as {@code session table}
  * @param version the format version, from 1 to 127
  */
 public record CborFormat<T extends Record>(String name, int version, Class<T> type) {
@@ -25,7 +26,10 @@ public record CborFormat<T extends Record>(String name, int version, Class<T> ty
           .defaultSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL))
           .build();
 
-  /** Begins a mapper that rejects missing fields, nulls, coercions and trailing bytes. */
+  /**
+   * Returns a builder for a mapper that rejects missing fields, nulls, type coercions and trailing
+   * bytes.
+   */
   public static CBORMapper.Builder strictMapper() {
     return CBORMapper.builder()
         .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
@@ -47,7 +51,9 @@ public record CborFormat<T extends Record>(String name, int version, Class<T> ty
   }
 
   /**
-   * @throws IllegalArgumentException if the bytes have another format version or are damaged
+   * Decodes a record from {@code size} bytes that start at {@code offset}.
+   *
+   * @throws IllegalArgumentException if the bytes have a different format version or are corrupt
    */
   public T decode(byte[] bytes, int offset, int size) {
     if (size == 0) {
@@ -68,7 +74,8 @@ public record CborFormat<T extends Record>(String name, int version, Class<T> ty
       }
       return value;
     } catch (IOException e) {
-      // Not kept as the cause: damaged bytes fail in the same way on every peer, unlike I/O.
+      // Do not keep the IOException as the cause, because the failure would then count as an I/O
+      // error. Unlike an I/O error, corrupt bytes fail in the same way on every peer.
       var reason =
           e instanceof JacksonException jackson ? jackson.getOriginalMessage() : e.toString();
       throw malformed(
@@ -76,7 +83,10 @@ public record CborFormat<T extends Record>(String name, int version, Class<T> ty
     }
   }
 
-  /** The exception for a record with a problem, such as {@code has a negative clock}. */
+  /**
+   * Returns an exception that reports an invalid record. {@code problem} completes the sentence
+   * that starts with the record's name, for example {@code has a negative clock}.
+   */
   public IllegalArgumentException malformed(String problem) {
     return new IllegalArgumentException("The " + name + " " + problem + ".");
   }

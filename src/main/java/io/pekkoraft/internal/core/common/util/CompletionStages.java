@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Combines asynchronous results. */
+/** Utility methods for combining and awaiting {@code CompletionStage}s. */
 public final class CompletionStages {
   private CompletionStages() {}
 
@@ -19,7 +19,10 @@ public final class CompletionStages {
         : call.apply(value.get()).thenApply(Optional::of);
   }
 
-  /** Completes with the results in their order, or fails when all have ended and one has failed. */
+  /**
+   * Returns a future that completes with the results of all stages, in the order of the stages. If
+   * a stage fails, the future fails, but only after all stages have completed.
+   */
   public static <R> CompletableFuture<List<R>> all(
       Collection<? extends CompletionStage<R>> stages) {
     var futures = stages.stream().map(CompletionStage::toCompletableFuture).toList();
@@ -27,7 +30,10 @@ public final class CompletionStages {
         .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
   }
 
-  /** Blocks, and returns the result or throws the original exception, even a checked one. */
+  /**
+   * Blocks until the stage has completed, and returns its result. If the stage has failed, this
+   * method throws the original exception, even if it is a checked exception.
+   */
   public static <R> R await(CompletionStage<R> result) {
     try {
       return result.toCompletableFuture().join();

@@ -2,7 +2,10 @@ package io.pekkoraft.internal.core.common.util;
 
 import java.time.Instant;
 
-/** Times as microseconds since 1970. */
+/**
+ * Converts between {@link Instant}s and times that are represented as microseconds or milliseconds
+ * since 1970.
+ */
 public final class EpochMicros {
   private static final long PER_SECOND = 1_000_000;
   private static final long MAX_SECONDS = Long.MAX_VALUE / PER_SECOND - 1;
@@ -13,20 +16,28 @@ public final class EpochMicros {
     return of(Instant.now());
   }
 
-  /** Converts a time from the log, for deterministic code, which must not use {@code java.time}. */
+  /**
+   * Converts a time from the Raft log, in milliseconds since 1970, to an {@link Instant}. This
+   * method exists for the library's deterministic code, which must not call {@code java.time}
+   * directly.
+   */
   public static Instant instantOfMillis(long epochMillis) {
     return Instant.ofEpochMilli(epochMillis);
   }
 
   /**
-   * Converts a deadline to milliseconds since 1970, for deterministic code. Extreme values such as
-   * {@link Instant#MAX} saturate, so the difference of two results cannot overflow.
+   * Converts a deadline to milliseconds since 1970, rounding up. This method exists for the
+   * library's deterministic code. Extreme values such as {@link Instant#MAX} saturate, so the
+   * difference of two results cannot overflow.
    */
   public static long millisRoundedUp(Instant time) {
     return Math.floorDiv(of(time), 1000) + (time.getNano() % 1_000_000 == 0 ? 0 : 1);
   }
 
-  /** Rounds down, and saturates. */
+  /**
+   * Converts a time to microseconds since 1970, rounding down. A time that is outside the range of
+   * a {@code long} saturates instead of overflowing.
+   */
   public static long of(Instant time) {
     var seconds = Math.max(-MAX_SECONDS, Math.min(time.getEpochSecond(), MAX_SECONDS));
     return seconds * PER_SECOND + time.getNano() / 1000;

@@ -6,14 +6,17 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** Finds the causes of an exception. */
+/** Utility methods for inspecting the chain of causes of an exception. */
 public final class ExceptionCauses {
-  /** Limits the search, because a chain of causes may contain a cycle. */
+  /**
+   * The maximum number of exceptions that are read from a chain of causes. The limit is needed
+   * because a chain may contain a cycle.
+   */
   private static final int MAX_CHAIN_LENGTH = 100;
 
   private ExceptionCauses() {}
 
-  /** The exception, its cause, the cause of that, and so on; at most 100 exceptions. */
+  /** Returns the exception followed by its chain of causes, up to a total of 100 exceptions. */
   public static List<Throwable> of(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CHAIN_LENGTH)
@@ -21,8 +24,8 @@ public final class ExceptionCauses {
   }
 
   /**
-   * The original failure of a {@code CompletionStage}, which dependent stages wrap in a {@link
-   * CompletionException}. Null if {@code failure} is null.
+   * Returns the original failure of a {@code CompletionStage}, which dependent stages wrap in a
+   * {@link CompletionException}. Returns null if {@code failure} is null.
    */
   public static Throwable unwrapped(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
@@ -30,7 +33,7 @@ public final class ExceptionCauses {
         : failure;
   }
 
-  /** The failure as a phrase for an operator. */
+  /** Returns a short description of the failure for use in a message to an operator. */
   public static String reasonOf(Throwable failure) {
     var cause = unwrapped(failure);
     return cause instanceof TimeoutException
@@ -38,7 +41,10 @@ public final class ExceptionCauses {
         : Objects.requireNonNullElse(cause.getMessage(), cause.toString());
   }
 
-  /** The last cause; the exception itself if it has none. */
+  /**
+   * Returns the last exception in the chain of causes, or {@code failure} itself if it has no
+   * cause.
+   */
   public static Throwable root(Throwable failure) {
     var causes = of(failure);
     return causes.get(causes.size() - 1);

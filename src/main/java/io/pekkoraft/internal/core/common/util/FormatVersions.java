@@ -4,26 +4,30 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A range of format versions; both bounds are inclusive. One format version stands for all formats
- * that the library stores or sends.
+ * A range of format versions, with both bounds inclusive. A format version is a single number that
+ * covers all formats that the library stores on disk or sends to other nodes. The library checks
+ * this number so that it rejects data that it would misread.
  */
 public record FormatVersions(int oldest, int newest) {
   /**
-   * The versions that this build can write, and in which it can talk to other nodes. It also reads
-   * the data of all earlier published versions. Before it writes to such data, it raises the data's
-   * version, so that the earlier release refuses the data instead of misreading it.
+   * The format versions that this release can write, and in which it can communicate with other
+   * nodes. This release also reads the data of all earlier published versions. Before it modifies
+   * such data, it raises the data's format version, so that the earlier release rejects the data
+   * instead of misreading it.
    */
   public static final FormatVersions SUPPORTED = new FormatVersions(9, 9);
 
   /**
-   * The version of release 0.3.0. No upgrade leads from an older one, which was never published.
+   * The format version of release 0.3.0, which is the oldest version that can be read. Older format
+   * versions were never published, and there is no upgrade from them.
    */
   private static final int FIRST_PUBLISHED = 8;
 
   /**
-   * Why a build with this range must not use data, and the remedy; empty if it may.
+   * Returns a message that explains why a release with this range must not use data of the given
+   * format version, and what the operator can do. Returns empty if the release may use the data.
    *
-   * @param data begins the message, such as {@code The backup}
+   * @param data the name of the data, with which the message starts, such as {@code The backup}
    */
   public Optional<String> refusal(String data, int version) {
     if (FIRST_PUBLISHED <= version && version <= newest) {
@@ -50,7 +54,9 @@ public record FormatVersions(int oldest, int newest) {
   }
 
   /**
-   * @throws IllegalStateException with the {@link #refusal}, if there is one
+   * Checks that a release with this range may use data of the given format version.
+   *
+   * @throws IllegalStateException if it may not. The message is the result of {@link #refusal}
    */
   public void require(String data, int version) {
     var refusal = refusal(data, version);
@@ -59,7 +65,10 @@ public record FormatVersions(int oldest, int newest) {
     }
   }
 
-  /** The version in which this build continues data that has the version {@code stored}. */
+  /**
+   * Returns the format version that this release writes when it continues to use data that has the
+   * version {@code stored}.
+   */
   public int writtenAfter(int stored) {
     return Math.max(stored, oldest);
   }
@@ -68,7 +77,10 @@ public record FormatVersions(int oldest, int newest) {
     return oldest <= other.newest && other.oldest <= newest;
   }
 
-  /** Like {@link #require}, for data that keeps its version when the cluster is upgraded. */
+  /**
+   * Checks only that {@code version} is not newer than this range, and throws like {@link #require}
+   * if it is. This check is for data that keeps its format version when the cluster is upgraded.
+   */
   public void requireNotNewer(String data, int version) {
     require(data, Math.max(version, oldest));
   }

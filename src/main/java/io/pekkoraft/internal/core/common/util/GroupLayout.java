@@ -6,11 +6,13 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Says which Raft group stores which persistence ids. Pekko hashes each id to one of 1024 slices,
- * and each group of a layout has a contiguous block of them, which never changes.
+ * Determines which event group stores which persistence ids. An event group is a Raft group that
+ * stores a share of the event store's entities. Pekko hashes each persistence id to one of 1024
+ * slices, and each of the {@code count} groups owns a contiguous block of slices, which is fixed
+ * for a given layout.
  *
  * <p>Groups are numbered from 0. For example, {@code GroupLayout(2)} has the group {@code events-0}
- * with the slices 0 to 511, and {@code events-1} with the rest.
+ * with the slices 0 to 511, and the group {@code events-1} with the remaining slices.
  */
 public record GroupLayout(int count) {
 
@@ -26,7 +28,10 @@ public record GroupLayout(int count) {
     }
   }
 
-  /** The number in the name of a group, which follows a prefix; empty for any other name. */
+  /**
+   * Returns the number in a group name that consists of {@code prefix} and a number, or empty if
+   * the name has any other form.
+   */
   public static Optional<Integer> numberIn(String name, String prefix) {
     return Optional.of(name)
         .filter(it -> it.startsWith(prefix))
@@ -47,12 +52,18 @@ public record GroupLayout(int count) {
     return numberOfSlice(Slices.sliceOf(persistenceId));
   }
 
-  /** The groups that have any of these slices. Both bounds are inclusive. */
+  /**
+   * Returns the numbers of the groups that own at least one slice from {@code minSlice} to {@code
+   * maxSlice}. Both bounds are inclusive.
+   */
   public List<Integer> numbersOfSlices(int minSlice, int maxSlice) {
     return IntStream.rangeClosed(numberOfSlice(minSlice), numberOfSlice(maxSlice)).boxed().toList();
   }
 
-  /** The groups of this layout that share a slice with a group of another. */
+  /**
+   * Returns the numbers of the groups in this layout that share at least one slice with the group
+   * {@code number} of the layout {@code other}.
+   */
   public List<Integer> overlapping(GroupLayout other, int number) {
     return numbersOfSlices(other.firstSliceOf(number), other.lastSliceOf(number));
   }

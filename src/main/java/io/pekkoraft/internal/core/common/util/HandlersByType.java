@@ -13,7 +13,9 @@ public final class HandlersByType<Handler> {
   private final Map<Class<?>, Handler> handlers;
 
   /**
-   * @param messageKind {@code commands} or {@code queries}, for error messages
+   * Creates an empty set of handlers.
+   *
+   * @param messageKind the word {@code commands} or {@code queries}, for error messages
    */
   public HandlersByType(String messageKind) {
     this(messageKind, new LinkedHashMap<>());
@@ -29,7 +31,9 @@ public final class HandlersByType<Handler> {
   }
 
   /**
-   * @throws IllegalArgumentException if the type has a handler already
+   * Adds the handler for messages of the given type.
+   *
+   * @throws IllegalArgumentException if the type already has a handler
    */
   public void add(Class<?> type, Handler handler) {
     if (handlers.putIfAbsent(type, handler) != null) {

@@ -3,28 +3,34 @@ package io.pekkoraft.internal.core.common.util;
 import java.util.Locale;
 
 /**
- * Checks what the library's own code guarantees, so that a bug stops a component before the bug
- * reaches a disk or another node. Java's {@code assert} would be off in production, where the rare
- * orders of events occur. These checks are always on.
+ * Checks the invariants of the library's own code, so that a bug stops a component before its
+ * effects reach a disk or another node. These checks are always enabled. Java's {@code assert}
+ * would be disabled in production, which is where rare orders of events occur.
  *
- * <p>A {@link Violation} ends the component whose memory can no longer be trusted, and the
- * component begins again from its stored state:
+ * <p>A {@link Violation} stops the component whose in-memory state can no longer be trusted, and
+ * the component restarts from its stored state:
  *
  * <ul>
- *   <li>a Raft peer stops, and recovers from its journal;
- *   <li>the embedded journal fails all waiting writes, and reads its files again;
- *   <li>the writer of an event group discards its session and its queue, and claims the group anew;
- *   <li>a replica stops its peer, and opens its database again.
+ *   <li>A Raft peer stops and recovers from its journal.
+ *   <li>The embedded journal fails all pending writes and reads its files again.
+ *   <li>The writer of an event group (the actor that validates the group's write requests and
+ *       proposes them) discards its session and its queue, and registers as the writer again with a
+ *       {@code BeginEpoch} command.
+ *   <li>A replica stops its peer and reopens its database.
  * </ul>
  *
- * <p>So a check must hold for <em>every</em> input. A malformed message, a damaged file or a wrong
- * argument of the application gets a refusal instead. A message consists of a constant and numbers:
- * it can't reveal the application's data, and a check that passes allocates nothing.
+ * <p>A checked condition must therefore hold for <em>every</em> input. A malformed message, a
+ * corrupt file or an invalid argument from the application must be rejected with an ordinary error
+ * instead. The message of a violation consists of a constant and numbers, so it cannot reveal the
+ * application's data, and a check that passes allocates nothing.
  */
 public final class Invariant {
   private Invariant() {}
 
-  /** A bug in the library. It must never be answered as the refusal of one request. */
+  /**
+   * Thrown when an invariant is violated, which indicates a bug in the library. This exception must
+   * never be handled by merely rejecting the current request.
+   */
   public static final class Violation extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
@@ -34,7 +40,9 @@ public final class Invariant {
   }
 
   /**
-   * @param rule a constant that says what must hold, such as "a job must be answered only once"
+   * Throws a {@link Violation} unless {@code holds} is true.
+   *
+   * @param rule a constant that states the invariant, such as "a job must be answered only once"
    */
   public static void check(boolean holds, String rule) {
     if (!holds) {
@@ -43,7 +51,10 @@ public final class Invariant {
   }
 
   /**
-   * @param rule has a {@code %d} for each of the two numbers
+   * Throws a {@link Violation} with two numbers in its message unless {@code holds} is true.
+   *
+   * @param rule a constant format string that states the invariant, with a {@code %d} for each of
+   *     the two numbers
    */
   public static void check(boolean holds, String rule, long first, long second) {
     if (!holds) {

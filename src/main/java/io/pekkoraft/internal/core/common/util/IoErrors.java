@@ -5,11 +5,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tells failures of a disk, a database or a network from other exceptions. Many parsers throw an
- * {@code IOException} for malformed input. That is no I/O error: it happens on every peer, and one
- * malformed command must not stop a group.
+ * Distinguishes failures of a disk, a database or a network from other exceptions. An I/O error is
+ * specific to one peer, whereas a failure that is caused by a command's content occurs on every
+ * peer.
  *
- * <p>Classes are matched by their simple names, because their libraries may be absent or shaded.
+ * <p>Many parsers throw an {@code IOException} for malformed input. Such an exception does not
+ * count as an I/O error, because it occurs on every peer, and one malformed command must not stop a
+ * Raft group.
+ *
+ * <p>Exception classes are matched by their simple names, because their libraries may be absent or
+ * shaded.
  */
 final class IoErrors {
   private static final Set<String> IO_ERRORS =
@@ -29,7 +34,7 @@ final class IoErrors {
 
   private IoErrors() {}
 
-  /** Whether {@code thrown} or one of its causes is an I/O error. */
+  /** Returns true if {@code thrown} or one of its causes is an I/O error. */
   static boolean caused(Throwable thrown) {
     return ExceptionCauses.of(thrown).stream()
         .anyMatch(cause -> isOneOf(IO_ERRORS, cause) && !isOneOf(INPUT_ERRORS, cause));

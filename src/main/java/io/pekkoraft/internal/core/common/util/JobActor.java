@@ -19,15 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that owns a {@link BackgroundJob}. It runs the job's steps, and between them the calls
- * of other threads, so the job needs no lock. Thread-safe.
+ * Runs a {@link BackgroundJob} in an actor. The actor runs the job's steps and, between two steps,
+ * the functions that other threads submit with {@link #call}, so the job needs no lock. This class
+ * is thread-safe.
  */
 public final class JobActor<J extends BackgroundJob> {
   private static final Logger LOG = LoggerFactory.getLogger(JobActor.class);
 
   /**
-   * A job handles the failures that it expects. After any other, it goes on slowly. That includes a
-   * missing class and a stack overflow, for which Pekko would end the JVM.
+   * The delay before the next step after a step has thrown an exception. A job handles the failures
+   * that it expects, so this delay applies only to unexpected failures. These include a missing
+   * class and a stack overflow, for which Pekko would otherwise shut down the JVM.
    */
   static final Duration PAUSE_AFTER_ERROR = Duration.ofSeconds(10);
 
@@ -37,7 +39,10 @@ public final class JobActor<J extends BackgroundJob> {
 
   private sealed interface Message extends DeadLetterSuppression {}
 
-  /** Asks for a step, unless another one has run since the step with this number. */
+  /**
+   * Requests the step that follows the step with the number {@code afterStep}. The message is
+   * ignored if another step has run in the meantime.
+   */
   private record Due(long afterStep) implements Message {}
 
   private record Wake() implements Message {}
@@ -47,9 +52,9 @@ public final class JobActor<J extends BackgroundJob> {
   private record Call(Runnable action) implements Message {}
 
   /**
-   * Starts the actor on the blocking dispatcher, and with it the first step.
+   * Starts the actor on the blocking dispatcher, and schedules the job's first step immediately.
    *
-   * @param name unique in the actor system
+   * @param name the name of the actor, which must be unique in the actor system
    */
   public JobActor(ActorSystem<?> system, String name, J job) {
     this.name = name;
@@ -59,19 +64,20 @@ public final class JobActor<J extends BackgroundJob> {
     this.actor = system.systemActorOf(behavior, name, RaftDispatchers.BLOCKING);
   }
 
-  /** Has the next step run now, whatever the last one has asked for. */
+  /** Runs the next step as soon as possible, regardless of what the last step requested. */
   public void wake() {
     actor.tell(new Wake());
   }
 
-  /** Closes the job after its current step. */
+  /** Stops the actor and closes the job. A step that is in progress completes first. */
   public void stop() {
     actor.tell(new Stop());
   }
 
   /**
-   * Runs a function between two steps, and causes none. The result never completes if the job has
-   * ended. Its callbacks run in the actor, and must not block.
+   * Applies a function to the job between two steps, without triggering a step. If the job's actor
+   * has stopped, the returned stage never completes. Callbacks on the stage run in the actor and
+   * must not block.
    */
   public <T> CompletionStage<T> call(Function<J, T> function) {
     var result = new CompletableFuture<T>();

@@ -3,13 +3,15 @@ package io.pekkoraft.internal.core.common.util;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.Call;
 
 /**
- * Tells the API that a command handler is replaying a command which release 0.3.0 accepted.
+ * Signals to the public API that a command handler is replaying a command that release 0.3.0
+ * accepted, so that the API applies the validation rules of that release.
  *
  * <p>In 0.3.0, {@code thenStartTimer} threw an exception for a negative delay, and the caller was
- * told that its command had no effect. The command is still in the log. If the replay accepted the
- * delay, the command would take effect after all. Rejecting the effect after the handler has
- * returned would not be the same, because a handler may catch the exception. The method has no
- * access to the command's context, so the rule is attached to the thread.
+ * informed that its command had no effect. The command is still in the log. If the replay accepted
+ * the delay, the command would take effect after all. Rejecting the effect after the handler has
+ * returned would not be equivalent, because a handler may catch the exception. {@code
+ * thenStartTimer} has no access to the command's context, so the flag is stored in a thread-local
+ * variable.
  */
 public final class LegacyRules {
   private static final ThreadLocal<Boolean> IN_EFFECT = new ThreadLocal<>();
@@ -26,7 +28,10 @@ public final class LegacyRules {
     }
   }
 
-  /** Whether the current thread is inside {@link #call}. */
+  /**
+   * Returns true if the current thread is inside {@link #call}, so that the rules of release 0.3.0
+   * apply.
+   */
   public static boolean areInEffect() {
     return IN_EFFECT.get() != null;
   }

@@ -3,11 +3,12 @@ package io.pekkoraft.internal.core.common.util;
 import com.typesafe.config.ConfigFactory;
 import java.util.Optional;
 
-/** The release of this library. */
+/** Provides the version number of this library. */
 public final class LibraryVersion {
   /**
-   * Empty if the classes are not in a jar. The manifest won't do: in a fat jar, it is the
-   * application's.
+   * The version of this library, or empty if its classes are not loaded from a jar. The version is
+   * read from Maven's {@code pom.properties}, because the manifest of a fat jar describes the
+   * application instead.
    */
   public static final Optional<String> VERSION =
       read("/META-INF/maven/io.pekkoraft/pekko-raft_2.13/pom.properties");

@@ -20,9 +20,10 @@ import org.apache.pekko.actor.typed.Extension;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to actors of the same actor system and waits for the replies. Unlike in Pekko's
- * ask pattern, a request needs no temporary actor and no timer of its own. Only actors of this
- * actor system can reply, because {@code replyTo} has no address.
+ * A lightweight implementation of the ask pattern for actors in the same actor system. Unlike with
+ * Pekko's ask pattern, a request needs neither a temporary actor nor its own timer: one shared
+ * timer checks all pending requests for timeouts. Only actors of this actor system can reply,
+ * because the {@code replyTo} reference has no address.
  */
 public final class LocalAsk implements Extension {
   private static final ExtensionKey<LocalAsk> ID = new ExtensionKey<>(LocalAsk::new);
@@ -30,7 +31,10 @@ public final class LocalAsk implements Extension {
   private final ActorSystem<?> system;
   private final AtomicLong lastNumber = new AtomicLong();
 
-  /** By their numbers, so that requests time out in the same order in each run of a simulation. */
+  /**
+   * The requests that are waiting for a reply. They are keyed by their sequence numbers, so that
+   * they time out in the same order in each run of a simulation.
+   */
   private final Map<Long, Pending<?>> pending = new ConcurrentHashMap<>();
 
   private final AtomicReference<@Nullable TimeoutCheck> nextCheck = new AtomicReference<>();
@@ -41,10 +45,10 @@ public final class LocalAsk implements Extension {
   private record TimeoutCheck(long dueAtNanos) {}
 
   /**
-   * The end of the wait for a reply.
+   * The deadline for the reply to a request.
    *
-   * @param nanos the time at which the request times out, see {@link #nanoTime}
-   * @param timeout the length of the wait, for error messages
+   * @param nanos the time at which the request times out, on the clock of {@link #nanoTime}
+   * @param timeout the total time allowed for the request, for error messages
    */
   public record Deadline(long nanos, Duration timeout) {}
 
@@ -54,27 +58,30 @@ public final class LocalAsk implements Extension {
     system.getWhenTerminated().thenRun(this::terminated);
   }
 
-  /** The instance that belongs to {@code system}. */
+  /** Returns the instance that belongs to {@code system}. */
   public static LocalAsk in(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
-  /** The clock for timeouts of requests, in nanoseconds. */
+  /**
+   * Returns the current time in nanoseconds on the monotonic clock that is used for request
+   * timeouts.
+   */
   public long nanoTime() {
     return clock.nanoTime();
   }
 
-  /** The deadline of a request that begins now. */
+  /** Returns the deadline of a request that starts now and has the given timeout. */
   public Deadline deadlineAfter(Duration timeout) {
     return new Deadline(nanoTime() + timeout.toNanos(), timeout);
   }
 
   /**
-   * Asks an actor. Callbacks on the returned future may block, because they run on {@code
-   * pekko-raft.client-dispatcher}.
+   * Sends a request to an actor and returns a future for the reply. Callbacks on the future may
+   * block, because they run on {@code pekko-raft.client-dispatcher}.
    *
-   * @return the reply; fails with a {@link TimeoutException} after {@code timeout}, or at once if
-   *     the actor has stopped
+   * @return the reply. The future fails with a {@link TimeoutException} after {@code timeout}, or
+   *     immediately if the actor is known to have stopped
    */
   public static <M, R> CompletableFuture<R> ask(
       ActorSystem<?> system,
@@ -84,7 +91,10 @@ public final class LocalAsk implements Extension {
     return ask(system, actor, message, timeout, RaftDispatchers.clients(system));
   }
 
-  /** Asks an actor, and completes the returned future on {@code executor}. */
+  /**
+   * Sends a request to an actor and returns a future for the reply. The future is completed on
+   * {@code executor}.
+   */
   public static <M, R> CompletableFuture<R> ask(
       ActorSystem<?> system,
       ActorRef<M> actor,
@@ -102,7 +112,10 @@ public final class LocalAsk implements Extension {
     return future;
   }
 
-  /** A callback that completes a future. */
+  /**
+   * Returns a callback that completes {@code future} with the reply or the failure that it
+   * receives.
+   */
   public static <R> BiConsumer<@Nullable R, @Nullable Throwable> completing(
       CompletableFuture<R> future) {
     return (reply, failure) -> {
@@ -115,7 +128,7 @@ public final class LocalAsk implements Extension {
   }
 
   /**
-   * Asks an actor, and runs {@code callback} on {@code executor}.
+   * Sends a request to an actor, and runs {@code callback} on {@code executor} with the outcome.
    *
    * @param callback called once, with the reply or with a {@link TimeoutException}
    */
@@ -129,9 +142,10 @@ public final class LocalAsk implements Extension {
   }
 
   /**
-   * Like {@link #ask(ActorRef, Function, Deadline, Executor, BiConsumer)}.
+   * Sends a request like {@link #ask(ActorRef, Function, Deadline, Executor, BiConsumer)}, but lets
+   * the caller deliver the message.
    *
-   * @param send sends the request to {@code actor}
+   * @param send the function that sends the request to {@code actor}
    */
   public <M, R> void ask(
       ActorRef<?> actor,
@@ -150,7 +164,10 @@ public final class LocalAsk implements Extension {
     }
   }
 
-  /** Whether an actor is known to have stopped. False does not prove that it is running. */
+  /**
+   * Returns true if the actor is known to have stopped. A result of false does not prove that the
+   * actor is running.
+   */
   public static boolean hasStopped(ActorRef<?> actor) {
     return AskableRef.hasStopped(actor);
   }
@@ -214,7 +231,10 @@ public final class LocalAsk implements Extension {
     }
   }
 
-  /** Ends all requests, because timers and dispatchers end with the actor system. */
+  /**
+   * Fails all pending requests after the actor system has terminated, because the timers and
+   * dispatchers that would complete them have stopped.
+   */
   private void terminated() {
     // Set the flag before the loop: if the loop misses a concurrent request, add() sees the flag.
     hasTerminated = true;
@@ -225,7 +245,8 @@ public final class LocalAsk implements Extension {
     var failure =
         new Failure(new TimeoutException("The actor system " + system.name() + " has terminated."));
     request.outcome.compareAndSet(null, failure);
-    RaftDispatchers.clients(system).execute(request); // The request's executor may have stopped.
+    // Do not use the request's own executor, which may have stopped.
+    RaftDispatchers.clients(system).execute(request);
   }
 
   private record Failure(Throwable cause) {}
@@ -234,7 +255,9 @@ public final class LocalAsk implements Extension {
   private final class Pending<R> implements ActorRef<R>, AskableRef<R>, Runnable {
     private final long number = lastNumber.incrementAndGet();
 
-    /** The actor that was asked; null for a reply that is expected from elsewhere. */
+    /**
+     * The actor that was asked, or null if the request was registered with {@link LocalAsk#expect}.
+     */
     private final @Nullable ActorRef<?> actor;
 
     private final transient BiConsumer<@Nullable R, @Nullable Throwable> callback;
@@ -244,7 +267,7 @@ public final class LocalAsk implements Extension {
     /** The time at which the request times out, in nanoseconds of {@link LocalAsk#nanoTime}. */
     private final long deadline;
 
-    /** The reply, or a {@link Failure}. */
+    /** The reply or a {@link Failure}, or null while the request is pending. */
     private final AtomicReference<Object> outcome = new AtomicReference<>();
 
     private Pending(
@@ -283,7 +306,9 @@ public final class LocalAsk implements Extension {
     @SuppressWarnings("unchecked") // Only replies and failures are stored.
     public void run() {
       if (pending.remove(number) == null) {
-        return; // After the termination, a request may be run twice.
+        // The callback was already called. After the actor system has terminated, a request may be
+        // run twice.
+        return;
       }
       if (outcome.get() instanceof Failure failure) {
         callback.accept(null, failure.cause());
@@ -319,7 +344,10 @@ public final class LocalAsk implements Extension {
       return outcome.get() != null;
     }
 
-    /** Cheaper than the identity hash code, and equal in each run of a simulation. */
+    /**
+     * Returns a hash code based on the request's number. This is cheaper than the identity hash
+     * code, and it is the same in each run of a simulation.
+     */
     @Override
     public int hashCode() {
       return Long.hashCode(number);

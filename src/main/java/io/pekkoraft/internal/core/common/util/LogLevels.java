@@ -3,7 +3,10 @@ package io.pekkoraft.internal.core.common.util;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
-/** Logs at a computed level, for which Pekko 1.0's SLF4J 1.7 has no methods. */
+/**
+ * Logs at a level that is chosen at run time. SLF4J 1.7, which Pekko 1.0 uses, has no methods for
+ * this.
+ */
 public final class LogLevels {
   private LogLevels() {}
 
@@ -17,7 +20,10 @@ public final class LogLevels {
     };
   }
 
-  /** A last argument without a placeholder may be the cause. */
+  /**
+   * Logs a message at the given level. As usual in SLF4J, an exception that is the last argument
+   * and has no placeholder is logged as the cause.
+   */
   public static void log(Logger log, Level level, String format, Object... arguments) {
     switch (level) {
       case ERROR -> log.error(format, arguments);

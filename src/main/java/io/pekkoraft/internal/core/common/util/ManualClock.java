@@ -9,9 +9,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * The clocks of an actor system whose test moves the time with Pekko's {@code ManualTime}. They
- * show the time of its scheduler, in whole milliseconds, so a timer and a deadline agree. The
- * scheduler is read by reflection, because Pekko's test kit need not be on the class path.
+ * The {@link SystemClock} of an actor system in which a test advances the time with Pekko's {@code
+ * ManualTime}. The monotonic clock and the wall clock both follow the time of the test's scheduler,
+ * in whole milliseconds, so that timers and deadlines agree.
+ *
+ * <p>The scheduler is read by reflection, because Pekko's test kit may not be on the class path.
  */
 final class ManualClock implements SystemClock {
   private static final String SCHEDULER = "org.apache.pekko.testkit.ExplicitlyTriggeredScheduler";
@@ -22,7 +24,11 @@ final class ManualClock implements SystemClock {
   private final Method currentTimeMs;
   private final long startMicros = EpochMicros.now();
 
-  /** The scheduler sets its time back when it runs a timer that another thread has just added. */
+  /**
+   * The highest time that has been read from the scheduler. This value keeps the clock monotonic,
+   * because the scheduler sets its time back when it runs a timer that another thread has just
+   * added.
+   */
   private final AtomicLong latestMillis = new AtomicLong();
 
   private record Choice(Optional<SystemClock> clock) implements Extension {}
@@ -32,7 +38,10 @@ final class ManualClock implements SystemClock {
     this.currentTimeMs = currentTimeMs;
   }
 
-  /** Empty if the actor system has a scheduler that runs in real time. */
+  /**
+   * Returns the manual clock of an actor system, or empty if the actor system's scheduler runs in
+   * real time.
+   */
   static Optional<SystemClock> of(ActorSystem<?> system) {
     return CHOICE.apply(system).clock();
   }

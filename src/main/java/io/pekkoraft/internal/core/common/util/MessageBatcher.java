@@ -9,23 +9,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends messages to a local actor in batches, which saves the cost of a mailbox operation for each
- * of them. No message waits for a batch to fill: a batch is sent with its first message, and
- * accepts further messages until the actor takes it. So batches grow only while the actor is busy.
+ * message. No message waits for a batch to fill: a batch is sent as soon as it has its first
+ * message, and it accepts further messages until the actor calls {@link Batch#take}. Batches
+ * therefore grow only while the actor is busy.
  *
- * <p>Thread-safe and lock-free. The messages keep their order among themselves. But a message may
- * overtake those that were sent to the actor directly. With several senders, a direct message may
- * also overtake an earlier message in a batch.
+ * <p>This class is thread-safe and lock-free. Messages that are sent through the batcher keep their
+ * order. However, such a message may overtake messages that were sent to the actor directly. With
+ * several senders, a direct message may also overtake an earlier message in a batch.
  */
 public final class MessageBatcher<T> {
-  /** Limits the time for which a batch delays the actor's other messages. */
+  /**
+   * The maximum number of messages in a batch. It limits how long a batch delays the actor's other
+   * messages.
+   */
   static final int MAX_BATCH_SIZE = 64;
 
   private final Consumer<Batch<T>> send;
   private final AtomicReference<@Nullable Batch<T>> current = new AtomicReference<>();
 
   /**
-   * @param send sends a batch to the actor, which must call {@link Batch#take}. Until a batch or a
-   *     later one is taken, its messages stay in memory
+   * Creates a batcher for one actor.
+   *
+   * @param send the function that sends a batch to the actor, which must call {@link Batch#take}.
+   *     The messages of a batch stay in memory until that batch or a later batch is taken
    */
   public MessageBatcher(Consumer<Batch<T>> send) {
     this.send = send;
@@ -43,16 +49,24 @@ public final class MessageBatcher<T> {
     }
   }
 
-  /** Messages that share one place in a mailbox. */
+  /** A batch of messages that is delivered to the actor as a single mailbox message. */
   public static final class Batch<T> {
-    /** The newest message; null after the batch was taken. */
+    /**
+     * The newest message of the batch, which links to the older messages; null after the batch was
+     * taken.
+     */
     private final AtomicReference<@Nullable Node<T>> newest;
 
-    /** The batch that began before this one; null after this batch was taken. */
+    /**
+     * The batch that was started before this batch; null if there is no such batch, or after this
+     * batch was taken.
+     */
     private volatile @Nullable Batch<T> previous;
 
     /**
-     * @param count the number of messages in the batch up to this one
+     * An element of the linked list of a batch's messages.
+     *
+     * @param count the number of messages in the batch up to and including this message
      */
     private record Node<T>(T message, int count, @Nullable Node<T> previous) {}
 
@@ -74,9 +88,9 @@ public final class MessageBatcher<T> {
     }
 
     /**
-     * Ends the batch and returns its messages, oldest first. If the batch has overtaken earlier
-     * batches of other threads on its way to the mailbox, the result begins with their messages.
-     * Each message is returned only once.
+     * Closes the batch to further messages and returns its messages, oldest first. If this batch
+     * has overtaken earlier batches of other threads on its way to the mailbox, the result starts
+     * with the messages of those batches. Each message is returned only once.
      */
     public List<T> take() {
       var messages = new ArrayList<T>();

@@ -9,7 +9,9 @@ package io.pekkoraft.internal.core.common.util;
  */
 public record NameRule(String subject, int maxLength) {
   /**
-   * @throws IllegalArgumentException if the name is not allowed
+   * Checks that {@code name} is valid.
+   *
+   * @throws IllegalArgumentException if the name is empty, too long or otherwise not allowed
    */
   public void require(String name) {
     if (!isValid(name)) {
@@ -24,7 +26,10 @@ public record NameRule(String subject, int maxLength) {
     }
   }
 
-  /** Uses no regular expression, because the peer ids of each received message are checked. */
+  /**
+   * Returns true if the name is valid. This method avoids regular expressions for speed, because
+   * the peer ids of every received message are checked.
+   */
   private boolean isValid(String name) {
     for (var i = 0; i < name.length(); i++) {
       if (!isAllowed(name.charAt(i))) {

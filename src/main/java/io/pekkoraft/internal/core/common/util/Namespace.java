@@ -1,20 +1,29 @@
 package io.pekkoraft.internal.core.common.util;
 
 /**
- * Separates the data of several plugin sections in the one event store. The store knows each
- * persistence id, entity type and tag by its <em>qualified</em> name, such as {@code @b:Cart|1}.
- * The application uses the <em>local</em> name {@code Cart|1}. This is part of the format on disk.
+ * A namespace separates the data of several persistence plugin configurations that share the same
+ * event store.
  *
- * @param name empty for the default namespace
+ * <p>The application uses a <em>local</em> name for each persistence id, entity type and tag, such
+ * as {@code Cart|1}. The store uses the <em>qualified</em> name, which is {@code @b:Cart|1} in the
+ * namespace {@code b}. In the default namespace, the two names are usually the same. This naming
+ * scheme is part of the format on disk.
+ *
+ * @param name the name of the namespace; empty for the default namespace
  */
 public record Namespace(String name) {
   private static final NameRule RULE = new NameRule("A namespace", 64);
   public static final Namespace DEFAULT = new Namespace("");
 
-  /** Has a durable state for each namespace with an unfinished import. Users can't name it. */
+  /**
+   * The reserved namespace in which the migration tool stores a durable state for each namespace
+   * whose import has not finished. {@link #named} rejects this name, so applications cannot use it.
+   */
   public static final Namespace MIGRATION_MARKS = new Namespace("pekko-raft-migration");
 
   /**
+   * Returns the namespace with the given name. The empty name denotes the default namespace.
+   *
    * @throws IllegalArgumentException if the name is invalid or reserved
    */
   public static Namespace named(String name) {
@@ -36,7 +45,11 @@ public record Namespace(String name) {
     return qualified.substring(qualifierLength(qualified));
   }
 
-  /** The default namespace qualifies only a name that would otherwise be read as qualified. */
+  /**
+   * Returns the qualified name for a local name in this namespace. The default namespace leaves a
+   * name unchanged, unless the name would be mistaken for a qualified name. For example,
+   * {@code @a:b} becomes {@code @:@a:b}.
+   */
   public String qualify(String local) {
     return name.isEmpty() && qualifierLength(local) == 0 ? local : "@" + name + ":" + local;
   }
@@ -45,15 +58,20 @@ public record Namespace(String name) {
     return equals(of(qualified));
   }
 
-  /** All qualified names of this namespace begin with the result. */
+  /**
+   * Returns the prefix with which all qualified names of this namespace start. The prefix of the
+   * default namespace is empty.
+   */
   public String prefix() {
     return qualify("");
   }
 
   /**
-   * If a local name begins with {@code localPrefix}, its qualified name begins with the result.
-   * Other names may do so too: in the default namespace, the prefix {@code @a} must find both
-   * {@code @ab} and {@code @:@a:b}.
+   * Returns the prefix to search for in the store in order to find all local names that start with
+   * {@code localPrefix}. The search may also find other names, which the caller must filter out.
+   *
+   * <p>For example, in the default namespace the local prefix {@code @a} must find both {@code @ab}
+   * and {@code @:@a:b} (the qualified form of {@code @a:b}), so the result is just {@code @}.
    */
   public String prefix(String localPrefix) {
     var qualified = qualify(localPrefix);

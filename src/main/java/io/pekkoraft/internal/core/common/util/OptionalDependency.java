@@ -3,8 +3,10 @@ package io.pekkoraft.internal.core.common.util;
 import java.util.List;
 
 /**
- * The dependencies that an application may lack: the modules of Pekko, those that only some
- * features need, and those that it can exclude.
+ * The dependencies that may be missing from an application's class path: the Pekko modules, the
+ * libraries that only some features need, and the libraries that an application can exclude.
+ * Calling {@link #requireFor} before a dependency is used produces an error message that names the
+ * missing artifact.
  */
 public enum OptionalDependency {
   ACTOR_TYPED(SupportedStack.pekkoModule("actor-typed"), "org.apache.pekko.actor.typed.Behavior"),
@@ -32,10 +34,12 @@ public enum OptionalDependency {
   private final List<String> classNames;
 
   /**
+   * Describes a dependency.
+   *
    * @param artifact the Maven group id and artifact id of the dependency, and its version if that
    *     matters
-   * @param classNames classes that can be loaded only if the dependency and its transitive
-   *     dependencies are present
+   * @param classNames the names of classes that can be loaded only if the dependency and its
+   *     transitive dependencies are present
    */
   OptionalDependency(String artifact, String... classNames) {
     this.artifact = artifact;

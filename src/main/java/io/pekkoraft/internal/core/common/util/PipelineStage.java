@@ -5,9 +5,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * A thread that runs one task while its caller prepares the next. It is for work without an actor
- * system, such as a restore. For one caller at a time. After a task has failed, {@link #start} and
- * {@link #await} throw a {@link java.util.concurrent.CompletionException} with its failure.
+ * A background thread that runs one task while the caller prepares the next task. It is meant for
+ * work that runs without an actor system, such as restoring a backup. Only one caller at a time may
+ * use an instance.
+ *
+ * <p>After a task has failed, {@link #start} and {@link #await} throw a {@link
+ * java.util.concurrent.CompletionException} that contains the task's exception.
  */
 public final class PipelineStage implements AutoCloseable {
   private final ExecutorService thread;
@@ -17,7 +20,10 @@ public final class PipelineStage implements AutoCloseable {
     this.thread = Executors.newSingleThreadExecutor(task -> new Thread(task, "pekko-raft-" + name));
   }
 
-  /** Waits for the previous task first, so that no work piles up in memory. */
+  /**
+   * Starts a task on the background thread. This method first waits for the previous task to
+   * complete, so that no work piles up in memory.
+   */
   public void start(Runnable task) {
     await();
     running = CompletableFuture.runAsync(task, thread);
@@ -27,7 +33,10 @@ public final class PipelineStage implements AutoCloseable {
     running.join();
   }
 
-  /** Waits for the last task, whatever its result, so that the caller can delete its files. */
+  /**
+   * Shuts down the thread and waits for the last task to complete, so that the caller can safely
+   * delete the files that the task uses. A failure of the task is ignored.
+   */
   @Override
   public void close() {
     thread.shutdown();

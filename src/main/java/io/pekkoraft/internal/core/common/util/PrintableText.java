@@ -11,7 +11,10 @@ import java.util.List;
 public final class PrintableText {
   private PrintableText() {}
 
-  /** Names up to three groups, and of more only the first. */
+  /**
+   * Formats group names for a message. Up to three names are listed in full. A longer list is
+   * shortened to the first name and the number of other groups.
+   */
   public static String groups(List<String> names) {
     return names.size() <= 3
         ? String.join(", ", names)
@@ -19,15 +22,17 @@ public final class PrintableText {
   }
 
   /**
-   * The text of an application's value, not yet escaped. It is the value's {@code toString}, except
-   * for an array, whose {@code toString} hides its content. Bytes look like {@code 2 bytes: 0aff}.
+   * Converts a value of the application to text, without escaping it. The result is the value's
+   * {@code toString}, except for an array, whose content is printed instead. A byte array is
+   * printed like {@code 2 bytes: 0aff}.
    */
   public static String of(Object value) {
     if (value instanceof byte[] bytes) {
       var size = bytes.length == 1 ? "1 byte" : bytes.length + " bytes";
       return bytes.length == 0 ? size : size + ": " + HexFormat.of().formatHex(bytes);
     }
-    // One call covers the arrays of all types, within a pair of brackets that is then removed.
+    // Wrap the value in an array, so that deepToString handles arrays of every element type. Then
+    // remove the brackets of the wrapper.
     var text = Arrays.deepToString(new Object[] {value});
     return text.substring(1, text.length() - 1);
   }
@@ -69,7 +74,7 @@ public final class PrintableText {
     };
   }
 
-  /** Whether {@link #line} would return the text unchanged. */
+  /** Returns true if {@link #line} would return the text unchanged. */
   public static boolean isPrintable(String text) {
     return text.codePoints().allMatch(PrintableText::isPrintable);
   }

@@ -13,28 +13,37 @@ import scala.concurrent.ExecutionContextExecutor;
 public final class RaftDispatchers {
   public static final String PEERS_ID = "pekko-raft.dispatcher";
 
-  /** For peers, and for other actors and callbacks that must not block. */
+  /** The dispatcher for peers, and for other actors and callbacks that must not block. */
   public static final DispatcherSelector PEERS = DispatcherSelector.fromConfig(PEERS_ID);
 
-  /** For tasks that block briefly. The pool is bounded, so they must not wait for each other. */
+  /**
+   * The dispatcher for tasks that block briefly. Its thread pool is bounded, so these tasks must
+   * not wait for each other.
+   */
   public static final DispatcherSelector BLOCKING =
       DispatcherSelector.fromConfig("pekko-raft.blocking-dispatcher");
 
-  /** For snapshots, which may occupy all threads of their pool for minutes. */
+  /** The dispatcher for work on snapshots, which may occupy all threads of the pool for minutes. */
   public static final DispatcherSelector SNAPSHOTS =
       DispatcherSelector.fromConfig("pekko-raft.snapshot-dispatcher");
 
-  /** For actors that serve the application's streams, and must not compete with peers. */
+  /**
+   * The dispatcher for actors that serve the application's streams and must not compete with peers
+   * for threads.
+   */
   public static final DispatcherSelector CLIENTS =
       DispatcherSelector.fromConfig("pekko-raft.client-dispatcher");
 
   public static final String PROJECTIONS_ID = "pekko-raft.projection-dispatcher";
 
-  /** For the application's code in projections, which may block for ever. Nothing else needs it. */
+  /**
+   * The dispatcher for the application's code in projections. That code may block indefinitely, so
+   * nothing else depends on this dispatcher.
+   */
   public static final DispatcherSelector PROJECTIONS =
       DispatcherSelector.fromConfig(PROJECTIONS_ID);
 
-  /** The dispatcher of {@link #timers}. */
+  /** The id of the dispatcher that {@link #timers} returns. */
   public static final String TIMERS_ID = "pekko.actor.internal-dispatcher";
 
   private RaftDispatchers() {}
@@ -51,15 +60,16 @@ public final class RaftDispatchers {
     return system.dispatchers().lookup(PROJECTIONS);
   }
 
-  /** The executor for callbacks of the application, which may block. */
+  /** Returns the executor for the application's callbacks, which may block. */
   public static ExecutionContextExecutor clients(ActorSystem<?> system) {
     return CallbackExecutor.get(system);
   }
 
   /**
-   * Runs work that completes many requests, and wakes a thread for their callbacks only at its end,
-   * or after about 10 ms. A thread that is woken for the first callback would go back to sleep
-   * before the second one, so each would cost two context switches.
+   * Runs work that completes many requests, and wakes a thread for their callbacks only when the
+   * work has finished, or after about 10 ms. Otherwise, a thread that was woken for the first
+   * callback would go back to sleep before the second callback arrived, and each callback would
+   * cost two context switches.
    *
    * @return the result of {@code work}
    */
@@ -68,16 +78,16 @@ public final class RaftDispatchers {
   }
 
   /**
-   * The executor for timeouts and health checks, which must work while peers and callbacks are
-   * blocked. It is the dispatcher of Pekko's own actors.
+   * Returns the executor for timeouts and health checks, which must keep working while peers and
+   * callbacks are blocked. This executor is the dispatcher of Pekko's internal actors.
    */
   public static ExecutionContextExecutor timers(ActorSystem<?> system) {
     return system.dispatchers().lookup(DispatcherSelector.fromConfig(TIMERS_ID));
   }
 
   /**
-   * A new executor for the application's serializers, which may block. It uses one thread, and
-   * further ones while tasks have to wait.
+   * Returns a new executor for the application's serializers, which may block. The executor
+   * normally uses one thread, and adds further threads while queued tasks are delayed.
    */
   public static Executor newEntityExecutor(ActorSystem<?> system) {
     return CallbackExecutor.create(system, "pekko-raft.entity-dispatcher");

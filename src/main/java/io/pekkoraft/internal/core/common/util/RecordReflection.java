@@ -3,7 +3,7 @@ package io.pekkoraft.internal.core.common.util;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 
-/** Creates and copies records of any type. */
+/** Creates and copies Java records of any type by reflection. */
 public final class RecordReflection {
   private RecordReflection() {}
 

@@ -7,13 +7,17 @@ import org.apache.pekko.actor.typed.Scheduler;
 import scala.concurrent.ExecutionContext;
 
 /**
- * Starts timers outside of actors. Network threads and callbacks outlive the scheduler of a
- * terminating actor system, which then throws an exception that would be logged as a fault.
+ * Starts timers outside of actors, and tolerates a scheduler that has stopped. Network threads and
+ * callbacks can outlive the scheduler of a terminating actor system. The scheduler then throws an
+ * exception for each new timer, which would be logged as an error.
  */
 public final class SchedulerTimers {
   private SchedulerTimers() {}
 
-  /** Runs a task after a delay. If the scheduler has stopped, the timer is already cancelled. */
+  /**
+   * Runs a task once after a delay. If the scheduler has stopped, the task does not run, and the
+   * returned timer is already cancelled.
+   */
   public static Cancellable once(
       Scheduler scheduler, Duration delay, Runnable task, ExecutionContext executor) {
     try {
@@ -24,17 +28,21 @@ public final class SchedulerTimers {
   }
 
   /**
-   * The delay of a timer for a deadline that may have passed. For a timer without a delay, Pekko's
-   * {@code ManualTime} runs all due timers on the caller's thread, and sets its clock to theirs. If
-   * the test moves the time meanwhile, the rest of that jump is lost.
+   * Returns {@code remaining}, or one nanosecond if it is zero or negative. Use this method for the
+   * delay of a timer whose deadline may already have passed.
+   *
+   * <p>When a timer is scheduled without a delay, Pekko's {@code ManualTime} runs all due timers on
+   * the caller's thread and sets its clock to their due times. If the test is advancing the time at
+   * that moment, the rest of that advance is lost.
    */
   public static Duration atLeastANanosecond(Duration remaining) {
     return remaining.isNegative() || remaining.isZero() ? Duration.ofNanos(1) : remaining;
   }
 
   /**
-   * Pekko's {@code ManualTime} rounds down to milliseconds. A task that schedules itself for the
-   * rest of its wait would then run for ever, without time passing.
+   * Rounds a delay up to whole milliseconds, because Pekko's {@code ManualTime} would round it
+   * down. A task that reschedules itself for the remainder of its wait would then run forever
+   * without any time passing.
    */
   private static Duration roundedUp(Duration delay) {
     return delay.plusNanos(999_999).truncatedTo(ChronoUnit.MILLIS);

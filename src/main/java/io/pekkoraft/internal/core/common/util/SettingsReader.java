@@ -48,7 +48,9 @@ public final class SettingsReader {
         });
   }
 
-  /** Reads a size below 2 GiB. */
+  /**
+   * Reads a size in bytes, and throws an {@code IllegalArgumentException} unless it is below 2 GiB.
+   */
   public static int intBytes(Config raftConfig, String key) {
     var bytes = raftConfig.getBytes(key);
     if (bytes > Integer.MAX_VALUE) {
@@ -58,7 +60,7 @@ public final class SettingsReader {
     return bytes.intValue();
   }
 
-  /** Reads a duration; empty if the value is {@code off}. */
+  /** Reads a duration, or returns empty if the value is {@code off}. */
   public static Optional<Duration> durationOrOff(Config config, String key) {
     return config.getString(key).equals("off")
         ? Optional.empty()
@@ -75,7 +77,10 @@ public final class SettingsReader {
         : duration.toNanos() + "ns";
   }
 
-  /** A whole number from 1 to {@code max}; the error names the setting. */
+  /**
+   * Reads an integer from 1 to {@code max}. For a value outside this range, throws an {@code
+   * IllegalArgumentException} that names the setting.
+   */
   public static int count(Config config, String key, int max) {
     var value = config.getInt(key);
     if (value < 1 || value > max) {

@@ -3,8 +3,9 @@ package io.pekkoraft.internal.core.common.util;
 import com.typesafe.config.Config;
 
 /**
- * The versions of Pekko and Scala that an application may bring. The build in {@code stacks} tests
- * them.
+ * Checks that the application uses supported versions of Pekko and Scala, and has the Pekko modules
+ * that the library needs. The build in the repository's {@code stacks} directory tests the
+ * supported versions.
  */
 public final class SupportedStack {
   private static final String PEKKO = org.apache.pekko.Version.current();
@@ -12,7 +13,10 @@ public final class SupportedStack {
   private SupportedStack() {}
 
   /**
-   * @throws IllegalStateException if a version is not supported, or a module of Pekko is missing
+   * Checks the versions of Pekko and Scala, and the presence of the Pekko modules that Raft peers
+   * need.
+   *
+   * @throws IllegalStateException if a version is not supported, or a Pekko module is missing
    */
   public static void require() {
     requireVersions(PEKKO, scala.util.Properties.versionNumberString());
@@ -22,7 +26,10 @@ public final class SupportedStack {
   }
 
   /**
-   * @throws IllegalStateException if the settings ask for Pekko Cluster, which is missing
+   * Checks that Pekko Cluster is on the class path if the configuration selects the cluster actor
+   * provider.
+   *
+   * @throws IllegalStateException if the configuration requires Pekko Cluster, but it is missing
    */
   public static void requireActorProvider(Config config) {
     if (config.getString("pekko.actor.provider").equals("cluster")
@@ -51,18 +58,23 @@ public final class SupportedStack {
     }
   }
 
-  /** Whether the application has Pekko 1.{@code minor} or later. */
+  /** Returns true if the application uses Pekko 1.{@code minor} or later. */
   public static boolean hasPekko1(int minor) {
     return Integer.parseInt(PEKKO.split("\\.")[1]) >= minor;
   }
 
-  /** The Maven id of a module of Pekko, for the application's version of Scala. */
+  /**
+   * Returns the Maven group id and artifact id of a Pekko module, for the application's version of
+   * Scala.
+   */
   static String pekkoArtifact(String module) {
     var isScala3 = org.apache.pekko.Done.class.getResource("Done.tasty") != null;
     return "org.apache.pekko:pekko-" + module + (isScala3 ? "_3" : "_2.13");
   }
 
-  /** Like {@link #pekkoArtifact}, with the application's version of Pekko. */
+  /**
+   * Returns the result of {@link #pekkoArtifact}, followed by the application's version of Pekko.
+   */
   static String pekkoModule(String module) {
     return pekkoArtifact(module) + ":" + PEKKO;
   }

@@ -7,14 +7,17 @@ import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The clocks and the timer of the machine on which an actor system runs. Code that the simulator
- * runs uses them in place of the JDK's, so that a seed determines a run, and so that Pekko's {@code
- * ManualTime} moves them. Thread-safe.
+ * The monotonic clock, the wall clock and the timeout facility of the machine on which an actor
+ * system runs.
+ *
+ * <p>Code that can run in the simulator uses this interface instead of the JDK's clocks, so that
+ * the random seed determines a simulation run completely. The same code then also follows Pekko's
+ * {@code ManualTime} in tests. Implementations are thread-safe.
  */
 public interface SystemClock {
   SystemClock JDK = new SystemClock() {};
 
-  /** Gives an actor system the clock of a simulated machine. */
+  /** An actor system setup that provides the clock of a simulated machine. */
   final class Provided extends Setup {
     private final SystemClock clock;
 
@@ -33,22 +36,29 @@ public interface SystemClock {
         .orElse(JDK);
   }
 
-  /** Whether a test moves the clocks in jumps, with Pekko's {@code ManualTime}. */
+  /** Returns true if a test advances this clock in jumps with Pekko's {@code ManualTime}. */
   default boolean isManual() {
     return false;
   }
 
-  /** The monotonic clock, in nanoseconds. */
+  /** Returns the time of the monotonic clock, in nanoseconds. */
   default long nanoTime() {
     return System.nanoTime();
   }
 
-  /** Microseconds since 1970. It may be wrong, and may jump: prefer {@code ClusterClock}. */
+  /**
+   * Returns the machine's wall-clock time in microseconds since 1970. This time may be wrong and
+   * may jump, so prefer {@code ClusterClock}, whose time is confirmed by a majority of the nodes.
+   */
   default long wallMicros() {
     return EpochMicros.now();
   }
 
-  /** Like {@link CompletableFuture#orTimeout}, whose timer outlives the actor system. */
+  /**
+   * Fails {@code future} if it has not completed within {@code timeout}, and returns the future.
+   * The default implementation calls {@link CompletableFuture#orTimeout}, whose timer keeps working
+   * after the actor system has terminated.
+   */
   default <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout) {
     return future.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }

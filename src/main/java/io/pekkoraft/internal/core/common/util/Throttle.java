@@ -6,11 +6,16 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Limits bulk reads to a rate: it gets the size of each read, and pauses the caller. Copies,
- * backups, the archive and the scrub each have one. Thread-safe.
+ * Limits bulk reads to a number of bytes per second. The caller reports the size of each read, and
+ * the throttle pauses the caller as long as necessary. Replica copies, backups, the backup archive
+ * and the scrub (the background verification of stored data) each have their own throttle. This
+ * class is thread-safe.
  */
 public final class Throttle implements IntConsumer {
-  /** Unused time is saved up to this limit, so that the work between two pauses counts too. */
+  /**
+   * The maximum amount of unused time that is credited to later reads. With this credit, the time
+   * that the caller spends working between two pauses also counts toward the rate.
+   */
   private static final long MAX_CREDIT_NANOS = Duration.ofMillis(50).toNanos();
 
   private final LongSupplier nanoTime;
@@ -19,7 +24,10 @@ public final class Throttle implements IntConsumer {
   private long busyUntil;
 
   /**
-   * @param sleep pauses for a number of nanoseconds, and may throw to end the task
+   * Creates a throttle whose {@link #accept} method pauses the caller.
+   *
+   * @param sleep a function that pauses for the given number of nanoseconds. It may throw an
+   *     exception to abort the caller's task
    */
   public Throttle(long bytesPerSecond, LongSupplier nanoTime, LongConsumer sleep) {
     this.bytesPerSecond = bytesPerSecond;
@@ -28,7 +36,7 @@ public final class Throttle implements IntConsumer {
     this.busyUntil = nanoTime.getAsLong();
   }
 
-  /** A throttle whose user only calls {@link #pauseAfter}. */
+  /** Creates a throttle that never pauses the caller, for use with {@link #pauseAfter} only. */
   public Throttle(long bytesPerSecond, LongSupplier nanoTime) {
     this(bytesPerSecond, nanoTime, nanos -> {});
   }
@@ -43,8 +51,8 @@ public final class Throttle implements IntConsumer {
   }
 
   /**
-   * Counts a read, and returns the pause that must follow it. For a {@link BackgroundJob}, which
-   * can't sleep.
+   * Records a read of the given size, and returns how long the caller must pause before the next
+   * read. This method is for a {@link BackgroundJob}, which must not sleep.
    */
   public Duration pauseAfter(int bytes) {
     return Duration.ofNanos(Math.max(0, reserve(bytes)));

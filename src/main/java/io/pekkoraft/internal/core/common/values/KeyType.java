@@ -12,21 +12,25 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The types of the parts of a table's keys. The store knows only keys that are texts, and sorts
- * them by their code points. So any other key is stored as the text that has one character for each
- * byte of its parts' {@linkplain ValueType encodings}, which sorts like the parts.
+ * The type of the primary key of a table in a view (a read model that the library maintains in the
+ * event store). A key consists of one or more parts, each with its own {@link ValueType}.
+ *
+ * <p>The store supports only string keys, which it sorts by their code points. Any key other than a
+ * single text is therefore stored as a string that has one character for each byte of the
+ * {@linkplain ValueType encodings} of its parts. These strings sort in the same order as the parts.
  */
 public record KeyType(List<ValueType> parts) {
-  /** Such a key is stored as it is. */
+  /** The type of a key that consists of a single text. Such a key is stored without encoding. */
   public static final KeyType TEXT = new KeyType(List.of(ValueType.TEXT));
 
-  /** Of a key or an index. */
+  /** The maximum number of parts of a key or an index. */
   public static final int MAX_PARTS = 8;
 
   /**
-   * The inverse of {@link #toString}.
+   * Parses the name of a key type, such as {@code text+number}. This is the inverse of {@link
+   * #toString}.
    *
-   * @throws IllegalArgumentException if a type is unknown
+   * @throws IllegalArgumentException if a part has an unknown type, or if there are too many parts
    */
   public static KeyType parse(String name) {
     if (!name.matches("(text|number|instant)(\\+(text|number|instant)){0,7}")) {
@@ -37,14 +41,19 @@ public record KeyType(List<ValueType> parts) {
     return new KeyType(parts.map(ValueType::valueOf).toList());
   }
 
-  /** Whether these are all parts of a key. */
+  /**
+   * Returns true if {@code key} is a complete key of this type, with one value of the right type
+   * for each part.
+   */
   public boolean has(List<Object> key) {
     return key.size() == parts.size()
         && IntStream.range(0, key.size()).allMatch(at -> parts.get(at).has(key.get(at)));
   }
 
   /**
-   * @throws IllegalArgumentException if a text is not valid Unicode
+   * Returns the string under which a key is stored.
+   *
+   * @throws IllegalArgumentException if a text in the key is not valid Unicode
    */
   public String encode(List<Object> key) {
     if (equals(TEXT)) {
@@ -58,7 +67,10 @@ public record KeyType(List<ValueType> parts) {
     return textOf(bytes.toByteArray());
   }
 
-  /** The stored form of encoded parts, or of a bound between them. */
+  /**
+   * Converts encoded key parts, or an encoded bound of a key range, to the stored string form,
+   * which has one character for each byte.
+   */
   public static String textOf(byte[] encoded) {
     return new String(encoded, ISO_8859_1);
   }
@@ -72,9 +84,11 @@ public record KeyType(List<ValueType> parts) {
   }
 
   /**
-   * Reads the first parts of a key as a person or an export writes them.
+   * Parses the leading parts of a key from the text form in which a person or an export file writes
+   * them.
    *
-   * @throws IllegalArgumentException if they don't fit. The message has none of them
+   * @throws IllegalArgumentException if there are too many parts, or if a part is not valid for its
+   *     type. The message does not contain the values
    */
   public List<Object> parseFirst(List<String> texts) {
     if (texts.size() > parts.size()) {
@@ -91,7 +105,10 @@ public record KeyType(List<ValueType> parts) {
     return values;
   }
 
-  /** Like {@link #parseFirst}, for a whole key. The result is its stored form. */
+  /**
+   * Parses a complete key like {@link #parseFirst}, and returns the string under which the key is
+   * stored.
+   */
   public String parseAndEncode(List<String> texts) {
     if (texts.size() != parts.size()) {
       throw wrongNumberOfParts(texts);
@@ -108,7 +125,9 @@ public record KeyType(List<ValueType> parts) {
             + " parts.");
   }
 
-  /** For example, {@code text+number}. */
+  /**
+   * Returns the names of the parts' types, joined by plus signs, for example {@code text+number}.
+   */
   @Override
   public String toString() {
     return parts.stream().map(ValueType::toString).collect(Collectors.joining("+"));

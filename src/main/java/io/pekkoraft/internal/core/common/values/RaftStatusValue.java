@@ -46,7 +46,7 @@ public record RaftStatusValue(
   public record FollowerValue(LogIndex matchIndex, LogIndex nextIndex, FollowerStatus.State state)
       implements FollowerStatus {}
 
-  /** The status of a peer that has not read its journal yet. */
+  /** Returns the status of a peer that has not read its journal yet. */
   public static RaftStatusValue recovering(PeerId id, String group) {
     return new RaftStatusValue(
         id,
@@ -103,11 +103,12 @@ public record RaftStatusValue(
   }
 
   /**
-   * The number of entries that a follower has not acknowledged to its leader.
+   * Returns the number of entries that a follower has not acknowledged to its leader.
    *
-   * <p>The match index is 0 until the follower has acknowledged something in the leader's term, for
-   * example while its node is down. The result is then only the length of the leader's log. The
-   * last index would be no count of entries, because a restore lets the indexes jump by trillions.
+   * <p>The match index is 0 until the follower has acknowledged an entry in the leader's term, for
+   * example while the follower's node is down. In that case the result is the number of entries in
+   * the leader's log. The leader's last index cannot serve as that number, because restoring a
+   * backup makes the indexes jump by trillions.
    */
   public static long lagOf(FollowerStatus follower, RaftStatus leader) {
     var match = follower.matchIndex().value();

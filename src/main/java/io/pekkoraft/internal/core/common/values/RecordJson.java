@@ -28,26 +28,32 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Binds records to JSON, for the files of backups and archives and for the admin interface. Ids,
- * terms and indexes are plain values, times are ISO 8601, durations are milliseconds, and an empty
- * {@code Optional} is {@code null}.
+ * Converts records to and from JSON, for the files of backups and archives and for the admin
+ * interface. Ids, terms and indexes are written as plain values, times in ISO 8601 format,
+ * durations as milliseconds, and an empty {@code Optional} as {@code null}.
  *
- * <p>A reader ignores unknown fields, which a newer version may have added. It requires all others
- * except primitives and {@code Optional}s, so a new component must be one of these.
+ * <p>When reading, unknown fields are ignored, because a newer version may have added them. All
+ * known fields are required, except for primitives and {@code Optional}s. A component that is added
+ * to a record must therefore be a primitive or an {@code Optional}, so that older JSON remains
+ * readable.
  */
 public final class RecordJson {
   private static final ObjectMapper MAPPER = builder().build();
 
   private RecordJson() {}
 
-  /** The configuration of this class, for a mapper with further rules. */
+  /**
+   * Returns a mapper builder with the configuration that this class uses, for callers that need to
+   * add further rules.
+   */
   public static JsonMapper.Builder builder() {
     return JsonMapper.builder()
         .addModules(new Jdk8Module(), scalars(), new ValueModule())
         .disable(MapperFeature.USE_GETTERS_AS_SETTERS)
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
-        // The numbers in an application's events keep all their digits.
+        // Read decimal numbers as BigDecimal, so that the numbers in an application's events keep
+        // all their digits.
         .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
         .nodeFactory(new JsonNodeFactory(/* bigDecimalExact= */ true));
   }
@@ -61,13 +67,17 @@ public final class RecordJson {
   }
 
   /**
-   * @throws IllegalArgumentException if the bytes are not JSON of this type
+   * Reads a value of the given type from JSON.
+   *
+   * @throws IllegalArgumentException if the bytes are not valid JSON for this type
    */
   public static <T> T read(byte[] json, Class<T> type) {
     return read(MAPPER, json, type);
   }
 
-  /** Like {@link #read(byte[], Class)}, with a mapper that has further rules. */
+  /**
+   * Reads a value like {@link #read(byte[], Class)}, but with a mapper that has additional rules.
+   */
   public static <T> T read(ObjectMapper mapper, byte[] json, Class<T> type) {
     try {
       return Optional.ofNullable(mapper.readValue(json, type))
@@ -77,7 +87,10 @@ public final class RecordJson {
     }
   }
 
-  /** The name of a state in JSON and in tables, as in {@code under-replicated}. */
+  /**
+   * Returns the name of an enum constant as it appears in JSON and in printed tables: in lower case
+   * and with hyphens, as in {@code under-replicated}.
+   */
   public static String word(Enum<?> state) {
     return state.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
@@ -97,7 +110,10 @@ public final class RecordJson {
     return module.addSerializer(GroupId.class, ToStringSerializer.instance);
   }
 
-  /** Makes {@code module} write the values of {@code type} as plain values of {@code scalar}. */
+  /**
+   * Makes {@code module} write and read the values of {@code type} as plain JSON values of the type
+   * {@code scalar}.
+   */
   public static <T, S> void addScalar(
       SimpleModule module,
       Class<T> type,

@@ -8,7 +8,10 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreResult;
 
-/** Lets Jackson read each public interface as its record. */
+/**
+ * A Jackson module that deserializes each public status or result interface as the record that
+ * implements it.
+ */
 public final class ValueModule extends SimpleModule {
   public ValueModule() {
     addAbstractTypeMapping(RaftStatus.class, RaftStatusValue.class);

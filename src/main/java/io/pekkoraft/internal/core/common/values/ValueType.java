@@ -12,15 +12,20 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The type of a value in the key or in an index of a view. It turns values into bytes that sort as
- * the values do, which is part of the format on disk.
+ * The type of a value in a key or an index of a view (a read model that the library maintains in
+ * the event store). Each type encodes its values as bytes that sort in the same order as the
+ * values. The encodings are part of the format on disk.
  *
- * <p>Further parts, or the key of a row, follow these bytes. So each encoding marks its own end:
- * otherwise ("a", "z") would sort after ("ab", "c"). No encoding begins with 0xff, so that byte
- * gives a bound behind all that continue a value.
+ * <p>An encoded value may be followed by further parts, or by the key of a row. Each encoding
+ * therefore marks its own end; otherwise ("a", "z") would sort after ("ab", "c"). No encoding
+ * starts with 0xff, so appending that byte to an encoded value gives an upper bound for all keys
+ * that start with the value.
  */
 public enum ValueType {
-  /** It ends with a zero byte, so each zero within it is followed by 0xff. */
+  /**
+   * A string, encoded in UTF-8 and terminated by a zero byte. A zero byte within the string is
+   * escaped by appending 0xff.
+   */
   TEXT {
     @Override
     public void write(Object value, ByteArrayOutputStream out) {
@@ -45,8 +50,9 @@ public enum ValueType {
   },
 
   /**
-   * The sign, the place of the decimal point, the digits and a zero byte: 120 is "+", 3, "12". For
-   * a negative number, all but the sign is inverted, because a greater magnitude sorts first.
+   * A decimal number, encoded as the sign, the position of the decimal point, the significant
+   * digits and a terminating zero byte. For example, 120 is encoded as "+", 3, "12". For a negative
+   * number, all bytes except the sign are inverted, because a greater magnitude must sort first.
    */
   NUMBER {
     @Override
@@ -96,11 +102,14 @@ public enum ValueType {
 
   public static final int LAST_BYTE = 0xff;
 
-  /** A whole number with more zeros than this is printed with an exponent. */
+  /**
+   * The maximum number of trailing zeros with which an integer is printed in full. An integer with
+   * more trailing zeros is printed with an exponent.
+   */
   private static final int MAX_PRINTED_ZEROS = 40;
 
   /**
-   * Appends a value of this type.
+   * Appends the encoding of a value of this type to {@code out}.
    *
    * @throws IllegalArgumentException if a number is not finite, or a text is not valid Unicode
    */
@@ -108,7 +117,10 @@ public enum ValueType {
 
   abstract Object read(ByteBuffer in);
 
-  /** Appends the bytes with which all texts begin that have a prefix. */
+  /**
+   * Appends the encoding of a text without its terminating zero byte. The encodings of all texts
+   * that start with {@code prefix} start with these bytes.
+   */
   public static void writePrefix(String prefix, ByteArrayOutputStream out) {
     for (var next : utf8(prefix)) {
       out.write(next);
@@ -118,7 +130,11 @@ public enum ValueType {
     }
   }
 
-  /** UTF-8 writes each unpaired surrogate as '?', so different texts would share their bytes. */
+  /**
+   * Returns the UTF-8 bytes of a text, and throws an {@code IllegalArgumentException} if the text
+   * has an unpaired surrogate. Java encodes each unpaired surrogate as '?', so different texts
+   * would otherwise have the same bytes.
+   */
   static byte[] utf8(String text) {
     var bytes = text.getBytes(UTF_8);
     if (!new String(bytes, UTF_8).equals(text)) {
@@ -128,21 +144,24 @@ public enum ValueType {
     return bytes;
   }
 
-  /** The type for the instances of a class; empty if keys and indexes can't have them. */
+  /**
+   * Returns the value type for the instances of a class, or empty if such instances cannot be used
+   * in keys and indexes.
+   */
   public static Optional<ValueType> of(Class<?> type) {
     if (type == String.class) {
       return Optional.of(TEXT);
     } else if (type == Instant.class) {
       return Optional.of(INSTANT);
     }
-    // Scala's classOf[Int] is the primitive type.
+    // Accept primitive number types too, because Scala's classOf[Int] is the primitive type.
     var isPrimitiveNumber =
         type.isPrimitive() && type != boolean.class && type != char.class && type != void.class;
     return Optional.of(NUMBER)
         .filter(it -> isPrimitiveNumber || Number.class.isAssignableFrom(type));
   }
 
-  /** A class for which {@link #of} gives this type. */
+  /** Returns a class for which {@link #of} returns this type. */
   public Class<?> javaType() {
     return this == TEXT ? String.class : this == NUMBER ? Number.class : Instant.class;
   }
@@ -152,9 +171,10 @@ public enum ValueType {
   }
 
   /**
-   * One form for all values that compare as equal: a number becomes a {@link BigDecimal}.
+   * Returns the canonical form of a value, which is the same for all values that compare as equal.
+   * A number is converted to a {@link BigDecimal}, and other values are returned unchanged.
    *
-   * @throws IllegalArgumentException unless the value is a text, a finite number or an instant
+   * @throws IllegalArgumentException if the value is not a text, a finite number or an instant
    */
   public static Object normalized(Object value) {
     if (of(value.getClass()).isEmpty()) {
@@ -181,7 +201,10 @@ public enum ValueType {
     }
   }
 
-  /** The inverse of a value's {@code toString}; empty if the text is no value of this type. */
+  /**
+   * Parses a value of this type from the text that the value's {@code toString} returns. Returns
+   * empty if the text is not a valid value of this type.
+   */
   Optional<Object> parse(String text) {
     try {
       return Optional.of(

@@ -1,6 +1,9 @@
 /**
- * The records behind the public interfaces for status and results. Applications see only the
- * interfaces, so a record can gain a component without breaking them. {@code RecordJson} writes and
- * reads these and other records as JSON.
+ * The records that implement the public interfaces for statuses and results. Applications see only
+ * the interfaces, so a component can be added to a record without breaking applications. {@code
+ * RecordJson} writes and reads these and other records as JSON.
+ *
+ * <p>The package also contains {@code KeyType} and {@code ValueType}, which encode the keys and
+ * index values of views.
  */
 package io.pekkoraft.internal.core.common.values;

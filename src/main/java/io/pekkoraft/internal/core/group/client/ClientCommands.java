@@ -12,9 +12,13 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of a client, each with a serial number of the session (thesis §6.3). If the session
- * expires, a command that has certainly not taken effect is sent again in the next session. The
- * commands take effect in the order of their arrival, also across sessions.
+ * Manages the commands of a {@link RaftClientActor}. Each command is queued until a session is
+ * open, and is then given a serial number in that session, which lets the group detect duplicates
+ * (thesis §6.3).
+ *
+ * <p>If the session expires, a command that has certainly not taken effect is sent again in the
+ * next session. A command that may have taken effect fails with an unknown outcome instead.
+ * Commands take effect in the order in which they arrived at the client, even across sessions.
  */
 final class ClientCommands {
   private final ClientSetup setup;
@@ -22,10 +26,16 @@ final class ClientCommands {
   private final ClientSession session;
   private final ClientReads reads;
 
-  /** The commands that wait for a session or for earlier replies, in the order of their arrival. */
+  /**
+   * The commands that have no serial number yet, by arrival number. A command waits here until a
+   * session is open and enough earlier commands have completed.
+   */
   private final SortedMap<Long, Submission<?>> waiting = new TreeMap<>();
 
-  /** The sequence of the session that has got the latest command; null before the first one. */
+  /**
+   * The command sequence of the session to which commands were most recently assigned, or null
+   * before the first command is assigned.
+   */
   private @Nullable CommandSequence lastUsed;
 
   private long arrivals;
@@ -33,8 +43,9 @@ final class ClientCommands {
   /**
    * A command that a caller has submitted.
    *
-   * @param arrival numbers the commands in the order of their arrival
-   * @param deadline the time at which the command times out, by {@link System#nanoTime}
+   * @param arrival the position of the command in the order of arrival
+   * @param deadline the time at which the command times out, measured by {@link
+   *     ClientSetup#nanoTime}
    */
   private record Submission<R>(long arrival, Propose<R> request, long deadline) {}
 
@@ -46,7 +57,7 @@ final class ClientCommands {
     this.reads = reads;
   }
 
-  /** The number of commands that wait to be sent. */
+  /** Returns the number of queued commands that have no serial number yet. */
   int waitingCount() {
     return waiting.size();
   }
@@ -56,7 +67,10 @@ final class ClientCommands {
     sendDue();
   }
 
-  /** Sends the commands whose turn has come. Called after each reply and each tick. */
+  /**
+   * Assigns serial numbers to waiting commands as far as possible, and sends the commands that may
+   * be sent now. Called after each reply and each timer tick.
+   */
   void sendDue() {
     numberWaiting();
     if (lastUsed != null) {
@@ -73,7 +87,9 @@ final class ClientCommands {
       return;
     }
     var commandSequence = session.current().get();
-    // A command of the expired session may still return to the queue, ahead of those that wait.
+    // Do not use the new session until the expired session has no commands left. Such a command may
+    // still return to the queue, and must then be sent before the commands that are already
+    // waiting.
     if (lastUsed != null && lastUsed != commandSequence && !lastUsed.isIdle()) {
       return;
     }
@@ -96,10 +112,11 @@ final class ClientCommands {
         new CommandCallback<>(commandSequence, sequence, submission));
   }
 
-  /** Fails the commands that have timed out while they waited. */
+  /** Fails the commands that have timed out while waiting in the queue. */
   void tick() {
     var now = setup.nanoTime().getAsLong();
-    // The oldest command times out first, unless it has waited for a group's first leader.
+    // Check only the head of the queue, because the oldest command times out first. The exception
+    // is a command whose deadline was extended to wait for the group's first leader.
     while (!waiting.isEmpty() && now - waiting.get(waiting.firstKey()).deadline() >= 0) {
       failWithoutEffect(waiting.remove(waiting.firstKey()));
     }

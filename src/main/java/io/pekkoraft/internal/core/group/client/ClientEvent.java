@@ -3,13 +3,15 @@ package io.pekkoraft.internal.core.group.client;
 import io.pekkoraft.PeerId;
 import org.apache.pekko.pattern.StatusReply;
 
-/** An internal message of {@link RaftClientActor}: a reply of a peer, or a timer message. */
+/**
+ * An internal message of {@link RaftClientActor}: either a reply from a peer or a timer message.
+ */
 public sealed interface ClientEvent {
   /**
-   * A reply of a peer.
+   * The reply of a peer to one attempt to send a request.
    *
-   * @param request the number of the request
-   * @param attempt the number of the attempt that was answered
+   * @param request the number that the {@link RequestRetrier} assigned to the request
+   * @param attempt the number of the attempt that was answered, starting at 1
    */
   record PeerReply(long request, int attempt, PeerId from, StatusReply<?> reply)
       implements ClientEvent {}

@@ -10,8 +10,10 @@ import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The reads of a client, and the highest log index that the client has seen in a reply. A read with
- * session consistency waits until the peer has applied this index (thesis §6.4).
+ * Sends the reads of a {@link RaftClientActor}, and tracks the highest log index that the client
+ * has seen in any reply. A read with session consistency carries this index, and the peer delays
+ * the read until it has applied that index (thesis §6.4). The client therefore sees its own writes,
+ * even when it reads from a follower.
  */
 final class ClientReads {
   private final RequestRetrier requests;
@@ -60,7 +62,10 @@ final class ClientReads {
       request.replyTo().tell(StatusReply.error(failure));
     }
 
-    /** A read never has an effect, however often it was sent. */
+    /**
+     * Reports the timeout as a request that had no effect, because a read changes nothing, no
+     * matter how often it was sent.
+     */
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
       request.replyTo().tell(StatusReply.error(requests.noEffectError(refusal)));

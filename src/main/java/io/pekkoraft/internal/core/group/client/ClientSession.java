@@ -12,9 +12,17 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Opens the session of a client, keeps it alive and closes it (thesis §6.3). */
+/**
+ * Opens, keeps alive and closes the session of a {@link RaftClientActor} (thesis §6.3). The group
+ * uses the session to recognize retried commands, so that it applies each command at most once. The
+ * session is opened when a command needs it, and a new session is opened if the group has expired
+ * the previous one.
+ */
 final class ClientSession {
-  /** The longest pause before a session is opened, as a share of the client's timeout. */
+  /**
+   * The maximum pause before a session is opened, as a fraction of the client's timeout. See {@link
+   * #pauseNanos}.
+   */
   private static final double MAX_PAUSE = 0.2;
 
   private final ClientSetup setup;
@@ -24,7 +32,7 @@ final class ClientSession {
   private boolean answeredSinceKeepAlive;
   private boolean keepAliveInFlight;
 
-  /** Whether a session has been opened since the last answer to a command. */
+  /** True if a session has been opened and no command has been answered since then. */
   private boolean isUnused;
 
   ClientSession(ClientSetup setup, RequestRetrier requests) {
@@ -32,15 +40,15 @@ final class ClientSession {
     this.requests = requests;
   }
 
-  /** The command sequence of the open session; empty while no session is open. */
+  /** Returns the command sequence of the open session, or empty if no session is open. */
   Optional<CommandSequence> current() {
     return current;
   }
 
   /**
-   * Opens a session, unless a request for one is in flight.
+   * Asks the group to open a session, unless such a request is already pending.
    *
-   * @param whenRefused called when the request was refused permanently
+   * @param whenRefused called if the request fails with an error that is not retried
    */
   void open(Consumer<Throwable> whenRefused) {
     if (opening.isPresent()) {
@@ -72,29 +80,39 @@ final class ClientSession {
   }
 
   /**
-   * In a group that has no room for more sessions, each new one ends another. If the clients all
-   * opened their next session at once, they could go on ending each other's before its first
-   * command. So a client whose last session has served nothing pauses for a random time.
+   * Returns how long to wait before opening a session, in nanoseconds.
+   *
+   * <p>If a group has reached its limit on sessions, each new session evicts another session. If
+   * all clients reopened their sessions immediately, they could keep evicting each other's sessions
+   * before any command is served. A client whose previous session served no command therefore
+   * pauses for a random time.
    */
   private long pauseNanos() {
     var timeout = setup.settings().client().timeout().toNanos();
     return isUnused ? (long) (setup.random().nextDouble() * MAX_PAUSE * timeout) : 0;
   }
 
-  /** The error with which a peer last refused the pending request to open a session, if any. */
+  /**
+   * Returns the error with which a peer last rejected the pending request to open a session, or
+   * empty if there is no such request or it has not been rejected.
+   */
   Optional<RaftException> openingRefusal() {
     return opening.flatMap(PendingRequest::refusal);
   }
 
   /**
-   * Records that a peer has answered a command of this session, which also keeps the session alive.
+   * Records that a peer has answered a command of the given session. The command has also kept that
+   * session alive, so the next keep-alive can be skipped.
    */
   void commandAnswered(CommandSequence commandSequence) {
     answeredSinceKeepAlive |= isCurrent(commandSequence);
     isUnused = false;
   }
 
-  /** Records that the session has expired. */
+  /**
+   * Records that the session of {@code commandSequence} has expired. Does nothing if that session
+   * is no longer the current session.
+   */
   void markExpired(CommandSequence commandSequence) {
     if (isCurrent(commandSequence)) {
       current = Optional.empty();
@@ -106,8 +124,8 @@ final class ClientSession {
   }
 
   /**
-   * Sends a keep-alive, unless one is in flight or a command was answered since the last call.
-   * Called periodically.
+   * Sends a keep-alive for the open session, unless a keep-alive is in flight, or the session was
+   * opened or a command was answered since the previous call. Called periodically.
    */
   void keepAlive() {
     if (!answeredSinceKeepAlive && !keepAliveInFlight) {
@@ -155,7 +173,10 @@ final class ClientSession {
         callback);
   }
 
-  /** Calls {@code whenDone} when the request has ended, with any result. */
+  /**
+   * A callback that runs {@code whenDone} when a session request has completed, whatever its
+   * outcome.
+   */
   private static class SessionCallback implements PendingRequest.Callback<SessionId> {
     private final Runnable whenDone;
 

@@ -8,9 +8,11 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The group, the settings and the dependencies of a client.
+ * The group, the settings and the dependencies with which a client of a Raft group is created. The
+ * transport, the clock and the random numbers are injected, so that tests can replace them.
  *
- * @param peers the known peers of the group, at least one; peers may be added later
+ * @param peers returns the currently known peers of the group. The list may be empty, and more
+ *     peers may become known later
  * @param nanoTime a monotonic clock, in nanoseconds
  * @param random adds jitter to the retries, so that clients do not retry at the same time
  */

@@ -7,13 +7,14 @@ import java.util.TreeMap;
 import java.util.function.LongFunction;
 
 /**
- * Numbers the commands of one session (thesis §6.3), and sends them in that order.
+ * Numbers the commands of one client session (thesis §6.3), and sends them in that order.
  *
- * <p>The group applies a command only after its predecessor, and refuses one that comes too early.
- * If each refused command were retried on its own timer, most retries would come too early again.
- * So only the oldest unanswered command is retried, and all later ones follow each of its attempts
- * (go-back-N, as in TCP). For example, if 5 to 9 are in flight and the leader refuses 6, the group
- * also refuses 7 to 9. When 5 is answered, the client sends 6 to 9 again.
+ * <p>The group applies a command only after its predecessor, and rejects a command that arrives too
+ * early. If each rejected command were retried on its own timer, most retries would arrive too
+ * early again. Therefore only the oldest unanswered command is retried by the {@link
+ * RequestRetrier}, and the later commands are sent behind each of its attempts (go-back-N, as in
+ * TCP). For example, if commands 5 to 9 are in flight and the leader rejects 6, the group also
+ * rejects 7 to 9. When 5 is answered, the client sends 6 to 9 again.
  */
 final class CommandSequence {
   private final SessionId session;
@@ -26,13 +27,16 @@ final class CommandSequence {
   private long lastSent;
 
   /**
-   * How many commands are sent ahead, from 1 to {@link #maxInFlight}. It is halved when the client
-   * goes back, and grows with each command that ends, so that an overloaded leader does not get the
-   * same commands again and again.
+   * The size of the send window, from 1 to {@link #maxInFlight}: how many sequence numbers, counted
+   * from the oldest unanswered command, may be in flight. The window is halved when the client goes
+   * back to resend a command, and grows by one for each completed command. This keeps an overloaded
+   * leader from receiving the same commands again and again.
    */
   private int window;
 
   /**
+   * A command that has a sequence number and has not completed yet.
+   *
    * @param number the number of the request in the {@link RequestRetrier}
    */
   private record Unanswered(long number, PendingRequest<?> request) {}
@@ -49,28 +53,31 @@ final class CommandSequence {
   }
 
   /**
-   * The lowest sequence number of a command that still waits for a reply. The client needs no
-   * replies to commands with lower numbers, and the group no longer applies them.
+   * Returns the lowest sequence number of a command that is still waiting for a reply, or the next
+   * unused number if no command is waiting. The client needs no replies to commands with lower
+   * numbers, and the group no longer applies such commands.
    */
   long lowestUnanswered() {
     return unanswered.isEmpty() ? next : unanswered.firstKey();
   }
 
-  /** Whether all commands have ended. */
+  /** Returns true if no command of this session is waiting for a reply. */
   boolean isIdle() {
     return unanswered.isEmpty();
   }
 
   /**
-   * Whether another command may be added. The limit applies to the range from the lowest number
-   * without a reply to the highest number, including ended commands in between.
+   * Returns true if another command may be added. The limit {@link #maxInFlight} applies to the
+   * whole range from the lowest unanswered sequence number to the highest assigned number,
+   * including completed commands in between.
    */
   boolean hasCapacity() {
     return next - lowestUnanswered() < maxInFlight;
   }
 
   /**
-   * Adds a command, which {@link #sendDue} sends when it is its turn.
+   * Assigns the next sequence number to a command. A later call of {@link #sendDue} sends the
+   * command.
    *
    * @param request creates the request from the command's sequence number
    */
@@ -79,13 +86,17 @@ final class CommandSequence {
     unanswered.put(next++, new Unanswered(requests.addHeld(created), created));
   }
 
-  /** Passes the oldest command to the retrier, and sends the commands that may follow it. */
+  /**
+   * Lets the retrier send and retry the oldest unanswered command, and sends as many of the
+   * following commands behind it as the window allows.
+   */
   void sendDue() {
     while (!unanswered.isEmpty()) {
       var oldest = unanswered.firstEntry();
       if (oldest.getValue().request().isHeld()) {
         requests.release(oldest.getValue().number(), oldest.getKey() > lastSent);
-        continue; // The command may have timed out.
+        // Look up the oldest command again, because the released command may have timed out.
+        continue;
       }
       var following = unanswered.higherEntry(Math.max(lastSent, oldest.getKey()));
       if (following == null
@@ -97,14 +108,17 @@ final class CommandSequence {
   }
 
   /**
-   * The serial number for the next attempt to send a command. Later attempts may have a higher
-   * {@code lowestUnanswered}.
+   * Returns the serial number to include in the next attempt to send a command. The serial number
+   * contains the current {@link #lowestUnanswered}, so it may differ between attempts.
    */
   SerialNumber serialNumber(long sequence) {
     return new SerialNumber(session, sequence, lowestUnanswered());
   }
 
-  /** Records an attempt to send the command with this number. */
+  /**
+   * Records an attempt to send the command with the given sequence number. Halves the window if the
+   * client has gone back to resend the command.
+   */
   void markSent(long sequence) {
     if (sequence <= lastSent) {
       window = Math.max(1, window / 2);
@@ -112,7 +126,10 @@ final class CommandSequence {
     lastSent = sequence;
   }
 
-  /** Records that the command with this number has ended and will not be sent again. */
+  /**
+   * Records that the command with the given sequence number is finished in this session and will
+   * not be sent again under that number.
+   */
   void markEnded(long sequence) {
     unanswered.remove(sequence);
     window = Math.min(maxInFlight, window + 1);

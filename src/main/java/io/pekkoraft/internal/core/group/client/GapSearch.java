@@ -9,26 +9,31 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A subscriber's search for values that one peer can't serve. Peers have different buffers: one
- * that has restarted from a snapshot lacks values that the others still have. So the subscriber
- * asks each known peer before it fails.
+ * Tracks the search of a {@link SubscriberActor} for a peer that can continue the subscription,
+ * after one peer has reported that it cannot.
+ *
+ * <p>Each peer has its own buffer of published values. For example, a peer that has restarted from
+ * a snapshot is missing values that the other peers still have. The subscriber therefore asks every
+ * known peer before it fails the subscription.
  */
 final class GapSearch {
   private final SubscriptionFailed reason;
   private final NavigableSet<PeerId> unasked;
 
-  /** The peers that have answered that they can never serve the values. */
+  /** The peers that have answered that they will never be able to deliver the requested values. */
   private final Set<PeerId> unable = new TreeSet<>();
 
   /**
-   * @param reason the answer of the first peer that can't serve the values
+   * Starts a search among {@code peers}.
+   *
+   * @param reason the error from the first peer that could not deliver the requested values
    */
   GapSearch(SubscriptionFailed reason, List<PeerId> peers) {
     this.reason = reason;
     this.unasked = new TreeSet<>(peers);
   }
 
-  /** The subscriber's error if the search fails. */
+  /** Returns the error with which the subscription fails if the search is unsuccessful. */
   SubscriptionFailed reason() {
     return reason;
   }
@@ -38,12 +43,18 @@ final class GapSearch {
     unasked.remove(peer);
   }
 
-  /** Whether none of {@code peers} can ever serve the values. */
+  /**
+   * Returns true if every peer in {@code peers} has answered that it cannot deliver the requested
+   * values.
+   */
   boolean isHopeless(List<PeerId> peers) {
     return unable.containsAll(peers);
   }
 
-  /** The next peer to ask, which then counts as asked; empty if all were asked. */
+  /**
+   * Returns the next peer to ask and marks it as asked, or returns empty if all peers have been
+   * asked.
+   */
   Optional<PeerId> takeUnasked() {
     return Optional.ofNullable(unasked.pollFirst());
   }

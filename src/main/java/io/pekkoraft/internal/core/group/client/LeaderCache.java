@@ -8,10 +8,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers which peer leads. While the leader is unknown, one request at a time is sent as a probe
- * to find it, and the others wait. If thousands of requests searched individually, their messages
- * would delay the election of a leader. Each {@code now} is a reading of the same monotonic clock,
- * in nanoseconds.
+ * Remembers which peer a client believes to be the leader, and chooses the peer to which the {@link
+ * RequestRetrier} sends the next request.
+ *
+ * <p>While the leader is unknown, one request at a time is sent as a <em>probe</em> to find it, and
+ * the other requests wait. If thousands of requests searched individually, their messages would
+ * delay the election of a leader. Each parameter named {@code now} is a reading of the same
+ * monotonic clock, in nanoseconds.
  */
 public final class LeaderCache {
   private final Supplier<List<PeerId>> peers;
@@ -23,7 +26,9 @@ public final class LeaderCache {
   private int hintsFollowed;
 
   /**
-   * @param peers returns the known peers, possibly none yet
+   * Creates a cache in which the leader is unknown.
+   *
+   * @param peers returns the known peers. The list may still be empty
    * @param backoffNanos how long to wait before the next probe when no peer seems to lead
    */
   public LeaderCache(Supplier<List<PeerId>> peers, long backoffNanos) {
@@ -31,12 +36,16 @@ public final class LeaderCache {
     this.backoffNanos = backoffNanos;
   }
 
-  /** The leader; empty while it is unknown. */
+  /** Returns the leader, or empty if the leader is unknown. */
   public Optional<PeerId> known() {
     return isKnown ? Optional.of(likelyLeader) : Optional.empty();
   }
 
-  /** The peer to send a request to; empty if the request has to wait. */
+  /**
+   * Returns the peer to which a request should be sent: the leader if it is known, and otherwise
+   * the next peer to probe. Returns empty if the request has to wait, because the next probe is not
+   * due yet or no peers are known.
+   */
   public Optional<PeerId> peerToAsk(long now) {
     if (likelyLeader == null) {
       likelyLeader = nextPeer();
@@ -44,7 +53,7 @@ public final class LeaderCache {
     if (!isKnown && nextProbeAt.isPresent() && now - nextProbeAt.get() < 0) {
       return Optional.empty();
     }
-    if (isProbing) { // The last probe was not answered.
+    if (isProbing) { // The last probe was not answered in time, so try the next peer.
       scheduleProbe(nextPeer(), now);
     }
     return Optional.ofNullable(likelyLeader);
@@ -64,9 +73,9 @@ public final class LeaderCache {
   }
 
   /**
-   * Records that a peer leads.
+   * Records that {@code peer} is the leader.
    *
-   * @return whether the leader was unknown, or was another peer
+   * @return true if the leader was unknown before this call, or was another peer
    */
   public boolean markLeader(PeerId peer) {
     var isNew = !isKnown || !peer.equals(likelyLeader);
@@ -78,7 +87,8 @@ public final class LeaderCache {
   }
 
   /**
-   * Records that a peer does not lead. Ignored unless requests currently go to this peer.
+   * Records that {@code peer} has answered that it is not the leader, and schedules the next probe.
+   * The call is ignored unless requests are currently directed to this peer.
    *
    * @param hint the leader that the peer has named, if any. The number of hints that are followed
    *     in a row is limited to the number of peers, because two peers may name each other
@@ -98,8 +108,9 @@ public final class LeaderCache {
   }
 
   /**
-   * Records that the leader may have stepped down. The next request is a probe to the same peer,
-   * because it may know the new leader.
+   * Records that {@code peer} may have stepped down as the leader. If requests are currently
+   * directed to this peer, the next request is sent to it as a probe, because it may know the new
+   * leader.
    */
   public void mayHaveSteppedDown(PeerId peer, long now) {
     if (peer.equals(likelyLeader)) {
@@ -107,7 +118,10 @@ public final class LeaderCache {
     }
   }
 
-  /** Records that a peer does not answer. */
+  /**
+   * Records that {@code peer} does not answer. If requests are currently directed to this peer, the
+   * next peer is probed. A backoff applies only after the last peer in the list.
+   */
   public void markSilent(PeerId peer, long now) {
     if (peer.equals(likelyLeader)) {
       var isLastPeer = peers.get().indexOf(peer) == peers.get().size() - 1;
@@ -116,10 +130,10 @@ public final class LeaderCache {
   }
 
   /**
-   * Records that a peer, or its node, is overloaded. This does not show whether the peer leads: a
-   * known leader is kept, and a search for the leader continues with the next peer.
+   * Records that a peer, or its node, is overloaded. An overload does not show whether the peer
+   * leads, so a known leader is kept, and a search for the leader continues with the next peer.
    *
-   * @return whether the leader is unknown
+   * @return true if the leader is unknown
    */
   public boolean markOverloaded(PeerId peer, long now) {
     if (!isKnown) {

@@ -9,14 +9,19 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Remembers whom the peers have named as the leader, to explain why a request was not served. A
- * group may be healthy although this client can't reach its leader.
+ * Remembers the {@link NotLeader} replies that a client has received, so that an error message can
+ * explain why a request was not served. For example, if the peers name a leader that this client
+ * cannot reach, the group may be healthy, and the message should point to the unreachable leader
+ * rather than to a missing quorum.
  */
 final class LeaderHints {
   private final PeerTransport transport;
   private final Map<PeerId, Optional<PeerId>> namedBy = new TreeMap<>();
 
-  /** The replies of peers that lack the version of the state machine that the group needs. */
+  /**
+   * The error message from each peer that does not have the state machine version that the group
+   * requires.
+   */
   private final Map<PeerId, String> versionMismatches = new TreeMap<>();
 
   LeaderHints(PeerTransport transport) {
@@ -37,7 +42,10 @@ final class LeaderHints {
     versionMismatches.clear();
   }
 
-  /** The probable cause, with what to do about it, as sentences. */
+  /**
+   * Returns the probable reason why no peer has served a request, and what to do about it, as
+   * complete sentences for an error message.
+   */
   String cause(List<PeerId> peers) {
     if (peers.stream().allMatch(peer -> transport.whyUnreachable(peer).isPresent())) {
       return "None of them runs in this actor system or on a reachable node. If this node runs no"
@@ -52,7 +60,8 @@ final class LeaderHints {
   }
 
   /**
-   * The reply of a peer that can't serve with its version of the state machine, if there is one.
+   * Returns the error message from a peer that cannot serve requests with its version of the state
+   * machine, or empty if no peer has reported such a mismatch.
    */
   Optional<String> versionMismatch() {
     return versionMismatches.values().stream().findFirst();

@@ -10,36 +10,54 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Chooses the peer that a subscriber asks. It prefers the leader, because a follower may learn of a
- * commit only with the next heartbeat. But any peer will do, so a subscriber that can't reach the
- * leader stays with a follower. Each {@code now} is a reading of the same monotonic clock, in
- * nanoseconds.
+ * Chooses the peer that a {@link SubscriberActor} polls for notifications.
+ *
+ * <p>The leader is preferred, because a follower may learn of a commit only with the next
+ * heartbeat. Any peer can serve a subscription, however, so a subscriber that cannot reach the
+ * leader keeps polling a follower. Each parameter named {@code now} is a reading of the same
+ * monotonic clock, in nanoseconds.
  */
 final class PeerChoice {
-  /** Much longer than the wait for a reply, so that most time is spent at peers that answer. */
+  /**
+   * How long a peer that has not answered is avoided. The time is much longer than the reply
+   * timeout, so that the subscriber spends most of its time polling peers that do answer.
+   */
   private static final Duration SUSPICION = Duration.ofSeconds(10);
 
   private final Supplier<List<PeerId>> peers;
 
-  /** The peers that have refused a request, and are not asked again before this time. */
+  /**
+   * For each peer to which a request has recently failed, the time before which that peer is not
+   * asked again.
+   */
   private final Map<PeerId, Long> backoffUntil = new TreeMap<>();
 
-  /** The peers that have not answered, and are only asked as a last resort before this time. */
+  /**
+   * For each peer that has not answered, the time before which that peer is asked only if no other
+   * peer is available.
+   */
   private final Map<PeerId, Long> suspectUntil = new TreeMap<>();
 
   private Optional<PeerId> leader;
   private Optional<PeerId> last = Optional.empty();
 
   /**
-   * @param peers returns the known peers in the order of their ids, possibly none yet
-   * @param leader the peer that probably leads
+   * Creates the peer selection for one subscription.
+   *
+   * @param peers returns the known peers, sorted by id. The list may still be empty
+   * @param leader the peer that probably leads, if known
    */
   PeerChoice(Supplier<List<PeerId>> peers, Optional<PeerId> leader) {
     this.peers = peers;
     this.leader = leader;
   }
 
-  /** The leader, or the peer that was asked last, or the next one; empty if all have a backoff. */
+  /**
+   * Returns the peer to ask next. The order of preference is the leader, the peer that was asked
+   * last, and then the other peers in turn. A peer that has recently failed to answer is chosen
+   * only as a last resort. Returns empty if no peers are known or all peers are in a backoff
+   * period.
+   */
   Optional<PeerId> next(long now) {
     backoffUntil.values().removeIf(until -> now - until >= 0);
     suspectUntil.values().removeIf(until -> now - until >= 0);
@@ -63,19 +81,28 @@ final class PeerChoice {
         .or(() -> usable.stream().findFirst());
   }
 
-  /** The peer that probably leads; empty if none is known, or it has refused a request. */
+  /**
+   * Returns the peer that probably leads, or empty if no leader is known or a request to the leader
+   * has failed.
+   */
   Optional<PeerId> leader() {
     return leader;
   }
 
-  /** Records that a peer has served a poll, and has named the leader that it knows. */
+  /**
+   * Records that {@code peer} has answered a poll, and that its reply named {@code namedLeader} as
+   * the leader.
+   */
   void served(PeerId peer, Optional<PeerId> namedLeader) {
     suspectUntil.remove(peer);
     last = Optional.of(peer);
     leader = namedLeader;
   }
 
-  /** Records that a peer can't serve the request, but the leader that it names may. */
+  /**
+   * Records that a peer could not serve the request and has redirected the subscriber to {@code
+   * namedLeader}.
+   */
   void redirected(Optional<PeerId> namedLeader) {
     namedLeader.ifPresent(suspectUntil::remove);
     leader = namedLeader;

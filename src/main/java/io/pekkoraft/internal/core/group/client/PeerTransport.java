@@ -11,8 +11,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Sends requests from a client to peers. A request or its reply may be lost or delayed. A request
- * is delivered at most once.
+ * The transport through which a client sends requests to the peers of a group. A request or its
+ * reply may be lost or delayed, but a request is delivered at most once.
  */
 @FunctionalInterface
 public interface PeerTransport {
@@ -30,17 +30,23 @@ public interface PeerTransport {
       Duration timeout,
       Consumer<StatusReply<A>> onReply);
 
-  /** Why requests can't be sent to the peer, as sentences; empty if they can, or it is unknown. */
+  /**
+   * Returns the reason why requests cannot be sent to the peer, as complete sentences for an error
+   * message. Returns empty if the peer is reachable, or if no reason is known.
+   */
   default Optional<String> whyUnreachable(PeerId peer) {
     return Optional.empty();
   }
 
-  /** Why the group must get no requests now, as sentences; empty if it may get them. */
+  /**
+   * Returns the reason why no requests may be sent to the group at the moment, as complete
+   * sentences for an error message. Returns empty if requests may be sent.
+   */
   default Optional<String> closedReason() {
     return Optional.empty();
   }
 
-  /** Whether the peer runs in the client's actor system. */
+  /** Returns true if the peer runs in the client's actor system. */
   default boolean isLocal(PeerId peer) {
     return false;
   }

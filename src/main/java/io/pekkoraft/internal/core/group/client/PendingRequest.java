@@ -13,8 +13,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A request of a client, with the state of its attempts. Times are readings of the same monotonic
- * clock, in nanoseconds.
+ * A client request that has not completed yet, together with the state of the attempts to send it.
+ * The {@link RequestRetrier} uses this state to decide when and where to send the request again,
+ * and whether a request that times out may have taken effect.
+ *
+ * <p>All times are readings of the same monotonic clock, in nanoseconds.
  *
  * @param <A> the type of the reply
  */
@@ -30,49 +33,64 @@ public final class PendingRequest<A> {
   private int attempts;
 
   /**
-   * The number of attempts that were not refused, and so may have taken effect or may still do so.
+   * The number of attempts that no peer has rejected. Each of these attempts may have taken effect,
+   * or may still do so.
    */
   private int unresolvedAttempts;
 
   private int failedAttempts;
 
-  /** Whether the request is never due, because its owner decides when it is sent. */
+  /**
+   * True if the retrier must not send this request on its own, because a {@link CommandSequence}
+   * decides when the request is sent.
+   */
   private boolean isHeld;
 
-  /** The time of the next attempt. */
+  /** The time at which the next attempt is due. */
   private long due;
 
-  /** Which peers can serve a request. */
+  /** Specifies whether only the leader or any peer can serve a request. */
   public enum Target {
     LEADER,
     ANY_PEER
   }
 
-  /** When a request is sent again. */
+  /**
+   * The retry policy of a request, which specifies after which failures the request is sent again.
+   */
   public enum Retry {
-    /** Only after {@code NotLeader}, which means that the request had no effect. */
+    /** Retries only after {@code NotLeader}, which means that the attempt had no effect. */
     AT_MOST_ONCE,
 
-    /** After {@code NotLeader} or {@code OutcomeUnknown}. For requests that change nothing. */
+    /**
+     * Retries after {@code NotLeader} or {@code OutcomeUnknown}. Intended for requests that change
+     * nothing.
+     */
     IDEMPOTENT,
 
     /**
-     * After {@code NotLeader}, {@code OutcomeUnknown} or {@code Overloaded}, and when there is no
-     * reply in time. For requests that may safely arrive twice, such as reads and the commands of a
-     * session.
+     * Retries after {@code NotLeader}, {@code OutcomeUnknown} or {@code Overloaded}, and when no
+     * reply arrives in time. Intended for requests that may safely arrive twice, such as reads and
+     * the commands of a session.
      */
     UNTIL_DEADLINE
   }
 
-  /** Sends a request once, like {@link PeerTransport#ask}. */
+  /**
+   * A function that makes one attempt to send a request, with the same contract as {@link
+   * PeerTransport#ask}.
+   */
   @FunctionalInterface
   public interface Attempt<A> {
     boolean send(PeerId to, Duration timeout, Consumer<StatusReply<A>> onReply);
   }
 
-  /** Receives the outcome of the request. One method is called, once, apart from {@link #sent}. */
+  /**
+   * Receives the outcome of a request. {@link #sent} is called for each attempt. Exactly one of the
+   * other methods is called, once, when the request completes.
+   */
   public interface Callback<A> {
-    /** An attempt was sent. */
+    /** Called each time an attempt has been sent. */
     default void sent() {}
 
     void succeeded(A reply);
@@ -80,9 +98,9 @@ public final class PendingRequest<A> {
     void failed(Throwable failure);
 
     /**
-     * The session has expired.
+     * Called when a peer has rejected the request because the client's session has expired.
      *
-     * @param hadNoEffect whether it is certain that no attempt has taken effect or ever will
+     * @param hadNoEffect true if it is certain that no attempt has taken effect or ever will
      */
     default void expired(boolean hadNoEffect) {
       throw new IllegalStateException(
@@ -90,15 +108,19 @@ public final class PendingRequest<A> {
     }
 
     /**
-     * The request has timed out.
+     * Called when the request has timed out, or is abandoned because the client stops. Also called
+     * when a peer rejects the command with {@code CommandRefused} while another attempt may have
+     * taken effect.
      *
-     * @param hadNoEffect whether it is certain that no attempt has taken effect or ever will
-     * @param refusal the last refusal of a peer, if any
+     * @param hadNoEffect true if it is certain that no attempt has taken effect or ever will
+     * @param refusal the last error with which a peer rejected an attempt, if any
      */
     void timedOut(boolean hadNoEffect, Optional<RaftException> refusal);
   }
 
   /**
+   * Creates a request that is sent to a peer through the client's {@link PeerTransport}.
+   *
    * @param request creates a new message for each attempt
    * @param deadline the time at which the request times out
    */
@@ -130,7 +152,9 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * A request for a service that runs beside the leader, with {@link Retry#AT_MOST_ONCE}.
+   * Creates a request for a service that runs on the leader's node, such as the actor that writes
+   * to a group of the event store. The request is sent by calling {@code attempt}, and has the
+   * policy {@link Retry#AT_MOST_ONCE}.
    *
    * @param deadline the time at which the request times out
    */
@@ -148,7 +172,10 @@ public final class PendingRequest<A> {
     return target == Target.LEADER;
   }
 
-  /** Whether the request may only be sent to a peer that is known to lead. */
+  /**
+   * Returns true if the request may be sent only to a peer that is known to lead, and therefore
+   * must not be used to search for the leader.
+   */
   boolean needsKnownLeader() {
     return isForLeader() && retry == Retry.AT_MOST_ONCE;
   }
@@ -179,7 +206,10 @@ public final class PendingRequest<A> {
     isHeld = true;
   }
 
-  /** Ends {@link #hold}. The backoff begins anew, because earlier requests caused the refusals. */
+  /**
+   * Reverses {@link #hold}, so that the retrier sends the request when it is due. Also resets the
+   * backoff, because the rejections so far were caused by earlier requests of the sequence.
+   */
   void release() {
     isHeld = false;
     failedAttempts = 0;
@@ -193,14 +223,17 @@ public final class PendingRequest<A> {
     return deadline - now;
   }
 
-  /** The receiver of the last attempt while that attempt is in flight; otherwise empty. */
+  /**
+   * Returns the peer to which the last attempt was sent if that attempt is still in flight, and
+   * otherwise empty.
+   */
   Optional<PeerId> asked() {
     return asked;
   }
 
   /**
-   * Whether the request needs the periodic {@link RequestRetrier#tick}: it is waiting to be sent,
-   * or has to be sent again if no reply arrives in time.
+   * Returns true if the request needs the periodic {@link RequestRetrier#tick}, because it is
+   * waiting to be sent, or has to be sent again if no reply arrives in time.
    */
   boolean needsTick() {
     return asked.isEmpty() || retry == Retry.UNTIL_DEADLINE;
@@ -211,10 +244,10 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Records an attempt.
+   * Records that an attempt has been sent to the peer {@code to}.
    *
-   * @param retryAt the time of the next attempt if no reply arrives; only for {@link
-   *     Retry#UNTIL_DEADLINE}
+   * @param retryAt the time of the next attempt if no reply arrives. It is ignored unless the
+   *     policy is {@link Retry#UNTIL_DEADLINE}
    */
   void sent(PeerId to, long retryAt) {
     asked = Optional.of(to);
@@ -229,7 +262,10 @@ public final class PendingRequest<A> {
     due = time;
   }
 
-  /** Records that an attempt was refused and has no effect. */
+  /**
+   * Records that a peer has rejected an attempt, which therefore has no effect. Schedules a retry,
+   * unless a later attempt has already been sent.
+   */
   void refused(int attempt, RaftException reason, long retryAt) {
     unresolvedAttempts--;
     failedAttempts++;
@@ -241,12 +277,18 @@ public final class PendingRequest<A> {
     return refusal;
   }
 
-  /** The number of attempts that were refused, or whose outcome is unknown. */
+  /**
+   * Returns the number of attempts that were rejected or whose outcome is unknown. {@link #release}
+   * resets the count.
+   */
   int failedAttempts() {
     return failedAttempts;
   }
 
-  /** Records that the outcome of an attempt is unknown. */
+  /**
+   * Records that the outcome of an attempt is unknown. Schedules a retry, unless a later attempt
+   * has already been sent.
+   */
   void outcomeUnknown(int attempt, long retryAt) {
     failedAttempts++;
     scheduleRetry(attempt, retryAt);
@@ -264,10 +306,12 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Ends the request with a failure. A {@link CommandRefused} concerns only one attempt: if other
-   * attempts of an {@link Retry#UNTIL_DEADLINE} request may have taken effect, the request is
-   * reported as timed out with an unknown outcome. An error of the state machine applies to all
-   * attempts.
+   * Completes the request with a failure.
+   *
+   * <p>A {@link CommandRefused} applies to only one attempt. If other attempts of a request with
+   * the policy {@link Retry#UNTIL_DEADLINE} may have taken effect, the request is therefore
+   * reported as timed out with an unknown outcome. An error from the state machine applies to all
+   * attempts, and is reported unchanged.
    */
   void failed(Throwable failure) {
     if (failure instanceof CommandRefused refused
@@ -279,7 +323,10 @@ public final class PendingRequest<A> {
     }
   }
 
-  /** Ends the request after a peer has refused an attempt because the session has expired. */
+  /**
+   * Completes the request after a peer has rejected an attempt because the client's session has
+   * expired.
+   */
   void expired() {
     unresolvedAttempts--;
     callback.expired(unresolvedAttempts == 0);

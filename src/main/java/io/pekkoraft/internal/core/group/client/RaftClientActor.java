@@ -24,8 +24,12 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The actor behind a {@code RaftClient}. It accepts a limited number of requests, passes them to
- * {@link ClientCommands} and {@link ClientReads}, and runs the timers for retries and keep-alives.
+ * The actor behind a {@code RaftClient}, which sends commands and reads to one Raft group. Commands
+ * are sent in a client session, so that the group applies a retried command at most once (thesis
+ * §6.3).
+ *
+ * <p>The actor accepts a limited number of pending requests, passes them to {@link ClientCommands}
+ * and {@link ClientReads}, and runs the timers for retries and keep-alives.
  */
 public final class RaftClientActor extends AbstractBehavior<Object> {
   private static final int KEEP_ALIVES_PER_EXPIRY = 3;
@@ -41,7 +45,11 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   private final List<ActorRef<Done>> closeWaiters = new ArrayList<>();
   private boolean isSessionClosing;
 
-  /** Until the client knows a leader, the timeouts of its requests begin at this time. */
+  /**
+   * The time from which the timeout of a new request is counted, in nanoseconds. The time is
+   * initially in the future, to give a starting group time to elect a leader. Once that time has
+   * passed or a leader is known, each new request sets this field to the current time.
+   */
   private long startDeadline;
 
   private RaftClientActor(
@@ -63,8 +71,10 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   /**
-   * @param startTime how long from now requests wait for a first leader, in addition to their own
-   *     timeouts
+   * Creates the behavior of a client.
+   *
+   * @param startTime how long, counted from now, requests may wait for the group's first leader in
+   *     addition to their own timeouts
    */
   public static Behavior<RaftClientRequest> create(ClientSetup setup, Duration startTime) {
     return Behaviors.<Object>setup(
@@ -94,7 +104,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
         .build();
   }
 
-  // Requests.
+  // Requests from the application.
 
   private Behavior<Object> onPropose(Propose<?> request) {
     if (admit(request.replyTo())) {
@@ -110,7 +120,10 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     return Behaviors.same();
   }
 
-  /** Returns whether the client accepts a request; otherwise replies with the reason. */
+  /**
+   * Returns true if the client can accept another request. If the client is closing or has too many
+   * pending requests, sends an error to {@code replyTo} and returns false.
+   */
   private <R> boolean admit(ActorRef<StatusReply<R>> replyTo) {
     if (!closeWaiters.isEmpty()) {
       replyTo.tell(StatusReply.error(clientClosedError(setup.group())));
@@ -141,8 +154,8 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   /**
-   * Closes the session when all requests have ended, and then stops the client, even if the session
-   * could not be closed.
+   * Continues closing the client, if closing was requested. Closes the session once all requests
+   * have completed, and then stops the actor, even if the session could not be closed.
    */
   private Behavior<Object> closeWhenIdle() {
     if (closeWaiters.isEmpty() || pendingCount() > 0) {
@@ -156,7 +169,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     return Behaviors.stopped(() -> closeWaiters.forEach(caller -> caller.tell(Done.done())));
   }
 
-  // Replies and timers.
+  // Replies from peers, and timers.
 
   private Behavior<Object> onReply(PeerReply peerReply) {
     requests.answered(peerReply);
@@ -195,7 +208,10 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     return Behaviors.same();
   }
 
-  /** The number of requests that have not ended, including commands that wait to be sent. */
+  /**
+   * Returns the number of requests that have not completed, including the commands that are waiting
+   * to be sent.
+   */
   private int pendingCount() {
     return requests.size() + commands.waitingCount();
   }

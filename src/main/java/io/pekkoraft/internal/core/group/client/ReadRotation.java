@@ -5,9 +5,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Chooses the peer for a read that any peer can answer. The first attempt goes to a peer in the
- * client's actor system, which needs no network; reads take turns among several such peers, or
- * among all peers if there is none. Each further attempt goes to the next peer.
+ * Chooses the peer for a read that any peer can answer, on behalf of the {@link RequestRetrier}.
+ *
+ * <p>The first attempt is sent to a peer in the client's actor system, which avoids the network.
+ * Successive reads rotate among the local peers, or among all peers if no peer is local. Each retry
+ * of a read is sent to the next peer in the list.
  */
 final class ReadRotation {
   private final PeerTransport transport;
@@ -18,8 +20,11 @@ final class ReadRotation {
   }
 
   /**
-   * @param peers at least one
-   * @param previous the peer that was chosen for the read's last attempt
+   * Returns the peer for the next attempt of a read.
+   *
+   * @param peers the known peers of the group; must not be empty
+   * @param previous the peer that was chosen for the read's previous attempt, or empty for the
+   *     first attempt
    */
   PeerId next(List<PeerId> peers, Optional<PeerId> previous) {
     if (previous.isPresent()) {

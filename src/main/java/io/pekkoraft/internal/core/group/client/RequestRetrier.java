@@ -23,8 +23,14 @@ import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Sends the requests of a client, retries them and redirects them to other peers, as their {@link
- * Retry} allows.
+ * Sends the requests of a client to the peers of a group, finds the leader, and retries each
+ * request as far as its {@link Retry} policy and its deadline allow (thesis §6.2). For example, if
+ * a follower answers {@code NotLeader} and names the leader, the retrier sends the request again to
+ * that leader.
+ *
+ * <p>This class is not thread-safe and has no timer of its own. Its owner, such as {@link
+ * RaftClientActor} or {@code LeaderRouter}, passes each reply to {@link #answered}, and calls
+ * {@link #tick} when the retrier asks for it.
  */
 public final class RequestRetrier {
   /** The maximum number of times that the backoff is doubled. */
@@ -40,14 +46,20 @@ public final class RequestRetrier {
   private final SortedMap<Long, PendingRequest<?>> pending = new TreeMap<>();
   private List<PeerId> peers;
 
-  /** The request that searches for the leader; empty if there is none. */
+  /**
+   * The pending {@code GetMembers} request with which {@link #findLeader} searches for the leader,
+   * or empty if no search is running.
+   */
   private Optional<PendingRequest<?>> search = Optional.empty();
 
   private long lastRequestNumber;
 
   /**
-   * @param onReply called with each reply, on any thread; must pass the reply to {@link #answered}
-   * @param scheduleTick called when a request needs another {@link #tick}
+   * Creates a retrier without pending requests.
+   *
+   * @param onReply called with each reply, on any thread. The owner must pass the reply to {@link
+   *     #answered}
+   * @param scheduleTick called when a request needs another call of {@link #tick}
    */
   public RequestRetrier(ClientSetup setup, Consumer<PeerReply> onReply, Runnable scheduleTick) {
     this.setup = setup;
@@ -60,7 +72,7 @@ public final class RequestRetrier {
     this.leaderCache = new LeaderCache(() -> peers, InternalLimits.RETRY_BACKOFF.toNanos());
   }
 
-  /** The number of requests that have not ended. */
+  /** Returns the number of requests that have not completed. */
   public int size() {
     return pending.size();
   }
@@ -88,7 +100,13 @@ public final class RequestRetrier {
     answered(new PeerReply(lastRequestNumber, attempt, asked, reply));
   }
 
-  /** Adds a request that only {@link #sendBehind} sends until its release. Returns its number. */
+  /**
+   * Adds a <em>held</em> request, which the retrier does not send or retry on its own. Until {@link
+   * #release} is called, only {@link #sendBehind} sends the request. {@link CommandSequence} uses
+   * held requests to keep commands in order.
+   *
+   * @return the number that identifies the request in this retrier
+   */
   long addHeld(PendingRequest<?> request) {
     pending.put(++lastRequestNumber, request);
     request.hold();
@@ -96,9 +114,10 @@ public final class RequestRetrier {
   }
 
   /**
-   * Sends a held request to the leader, if {@code earlier} is on its way there.
+   * Sends the held request with the given number to the leader, provided that an attempt of {@code
+   * earlier} is in flight to that leader.
    *
-   * @return whether the request was sent
+   * @return true if the request was sent
    */
   boolean sendBehind(PendingRequest<?> earlier, long number) {
     var now = now();
@@ -111,9 +130,10 @@ public final class RequestRetrier {
   }
 
   /**
-   * Retries a held request from now on, like any other.
+   * Releases a held request, so that the retrier sends and retries it like any other request from
+   * now on.
    *
-   * @param sendNow whether to send it at once even if an attempt is in flight
+   * @param sendNow true to send the request immediately, even if an attempt is already in flight
    */
   void release(long number, boolean sendNow) {
     var request = pending.get(number);
@@ -124,14 +144,19 @@ public final class RequestRetrier {
     advance(number);
   }
 
-  /** The leader; empty while it is unknown. */
+  /**
+   * Returns the peer that this client believes to be the leader, or empty if the leader is unknown.
+   */
   public Optional<PeerId> leader() {
     return leaderCache.known();
   }
 
-  // Sending.
+  // Sending requests.
 
-  /** Ends requests that have timed out, and sends those that are due. */
+  /**
+   * Refreshes the list of peers, fails the requests that have timed out, and sends the requests
+   * that are due.
+   */
   public void tick() {
     peers = setup.peers().get();
     advanceAll();
@@ -141,12 +166,15 @@ public final class RequestRetrier {
     List.copyOf(pending.keySet()).forEach(this::advance);
   }
 
-  /** Ends the request if its deadline has passed, or else sends it if an attempt is due. */
+  /**
+   * Times out the request with the given number if its deadline has passed, and otherwise sends it
+   * if an attempt is due.
+   */
   private void advance(long number) {
     var now = now();
     var request = pending.get(number);
     if (request == null) {
-      return; // The request has ended.
+      return; // The request has already completed.
     }
     if (request.isPastDeadline(now)) {
       pending.remove(number);
@@ -183,12 +211,13 @@ public final class RequestRetrier {
   }
 
   /**
-   * Searches for the leader with {@code GetMembers}, which changes nothing and which only a leader
-   * can serve. A request that must not be retried is not used as the probe: if the asked peer did
-   * not answer, the request's outcome would be unknown, even if that peer does not lead.
+   * Searches for the leader by sending {@code GetMembers}, which changes nothing and which only a
+   * leader can serve. The caller's {@code request} must not be retried, so it is not used for the
+   * search: if the chosen peer did not answer, the request's outcome would be unknown, even if that
+   * peer does not lead.
    *
-   * <p>If a search is already running and its last refusal was {@link Overloaded}, {@code request}
-   * fails with that error.
+   * <p>If a search is already running and was last rejected with {@link Overloaded}, {@code
+   * request} fails with that error.
    */
   private void findLeader(long number, PendingRequest<?> request, long now) {
     if (search.isEmpty()) {
@@ -246,9 +275,12 @@ public final class RequestRetrier {
     return isReachable;
   }
 
-  // Replies.
+  // Handling replies.
 
-  /** Records that {@code peer} is probably the leader, and sends the requests that wait for it. */
+  /**
+   * Records that {@code peer} is probably the leader, and sends the requests that were waiting for
+   * a leader.
+   */
   void markLeader(PeerId peer) {
     if (leaderCache.markLeader(peer)) {
       hints.clear();
@@ -259,7 +291,7 @@ public final class RequestRetrier {
   public void answered(PeerReply peerReply) {
     var request = pending.get(peerReply.request());
     if (request == null) {
-      return; // The request has ended.
+      return; // Ignore a late reply to a request that has already completed.
     }
     if (peerReply.reply().isSuccess()) {
       pending.remove(peerReply.request());
@@ -270,7 +302,7 @@ public final class RequestRetrier {
     }
   }
 
-  @SuppressWarnings("unchecked") // The reply belongs to this request.
+  @SuppressWarnings("unchecked") // The cast is safe because the reply belongs to this request.
   private static <A> void succeed(PendingRequest<A> request, Object reply) {
     request.succeeded((A) reply);
   }
@@ -331,12 +363,12 @@ public final class RequestRetrier {
   }
 
   /**
-   * The delay before the next attempt after {@code NotLeader}, in nanoseconds. A request that is
-   * sent only to a known leader backs off after repeated refusals, because that leader may be
-   * transferring leadership.
+   * Returns the delay before the next attempt after a {@code NotLeader} reply, in nanoseconds. A
+   * request that is sent only to a known leader backs off after repeated rejections, because that
+   * leader may be transferring leadership.
    */
   private long delayAfterNotLeader(PendingRequest<?> request) {
-    if (!request.isForLeader()) { // Each peer is asked once without a delay.
+    if (!request.isForLeader()) { // Ask each peer once without a delay, and then back off.
       return request.failedAttempts() < peers.size() - 1 ? 0 : backoff(request);
     }
     return request.needsKnownLeader() && request.failedAttempts() > 0
@@ -351,7 +383,11 @@ public final class RequestRetrier {
     }
   }
 
-  /** An exponential backoff with jitter, in nanoseconds. */
+  /**
+   * Returns the delay before the next attempt, in nanoseconds. The delay grows exponentially with
+   * the number of failed attempts, up to the client's {@code resendAfter} setting, and includes
+   * random jitter.
+   */
   private long backoff(PendingRequest<?> request) {
     var longest = settings.resendAfter().toNanos();
     var wait =
@@ -364,7 +400,7 @@ public final class RequestRetrier {
     return setup.nanoTime().getAsLong();
   }
 
-  /** Ends all requests when the client stops. */
+  /** Completes all pending requests as timed out. Called when the client stops. */
   public void stop() {
     for (var number : List.copyOf(pending.keySet())) {
       pending.remove(number).timedOut();
@@ -372,8 +408,9 @@ public final class RequestRetrier {
   }
 
   /**
-   * The error for a request that had no effect within the timeout, with the reason that a peer has
-   * given, if any.
+   * Returns the error for a request that timed out and certainly had no effect. The error is {@code
+   * refusal} if a peer gave a reason other than {@code NotLeader}, and otherwise a {@code
+   * NotLeader} that explains the probable cause.
    */
   RaftException noEffectError(Optional<RaftException> refusal) {
     return refusal
@@ -393,12 +430,15 @@ public final class RequestRetrier {
                     Optional.empty()));
   }
 
-  /** The probable reason why no peer has served a request, as sentences. */
+  /**
+   * Returns the probable reason why no peer has served a request, as complete sentences for an
+   * error message.
+   */
   public String whyNotServed() {
     return setup.transport().closedReason().orElseGet(() -> hints.cause(peers));
   }
 
-  /** The error for a command that may have taken effect. */
+  /** Returns the error for a command that received no result, but may have taken effect. */
   OutcomeUnknown outcomeUnknownError() {
     return new OutcomeUnknown(
         "The command was sent to group "

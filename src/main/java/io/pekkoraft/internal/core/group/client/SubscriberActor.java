@@ -32,17 +32,29 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * One subscription to the notifications of a group. Its whole position is the group's id and a log
- * index, which any peer can serve, so it goes on at another peer when one fails.
+ * Runs one subscription to the notifications of a group, on behalf of a {@code NotificationSource}.
+ * A notification contains the values that the state machine published while it applied one command.
  *
- * <p>It first reads {@link OpenSubscription}. After that, each {@link Message#FETCH} makes it poll
- * until it has a page with notifications. One request is in flight at a time.
+ * <p>The position of a subscription consists only of the group's id and a log index, and any peer
+ * can serve that position. When the polled peer fails, the actor therefore continues with another
+ * peer.
+ *
+ * <p>The actor first opens the subscription by sending the query {@link OpenSubscription}, which
+ * returns the group's id and the current index. After that, each {@link Message#FETCH} makes the
+ * actor poll until it receives a page that contains notifications. One request is in flight at a
+ * time.
  */
 public final class SubscriberActor extends AbstractBehavior<Object> {
-  /** A peer answers a poll within the first of these two waits. */
+  /**
+   * How long the actor waits for a reply. The timeout is twice the longest time for which a peer
+   * lets a poll wait for new values.
+   */
   private static final Duration REPLY_TIMEOUT = InternalLimits.POLL_WAIT.multipliedBy(2);
 
-  /** How long a {@link GapSearch} goes on after all peers were asked, as one may be restarting. */
+  /**
+   * How long a {@link GapSearch} continues after every peer has been asked, because a peer that has
+   * not answered may be restarting.
+   */
   private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
 
   private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
@@ -57,13 +69,20 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private final LeaderHints hints;
   private final boolean isTimeManual;
 
-  /** Present from a peer's report of a gap until the subscription makes progress. */
+  /**
+   * The search for a peer that can continue the subscription. It is present from the time when a
+   * peer reports that it cannot deliver the requested values until the subscription makes progress
+   * again.
+   */
   private Optional<GapSearch> search = Optional.empty();
 
-  /** {@link GroupId#NONE} until the subscription is open. */
+  /** The id of the group, or {@link GroupId#NONE} until the subscription is open. */
   private GroupId groupId = GroupId.NONE;
 
-  /** The listener has got all notifications up to this index. */
+  /**
+   * The log index up to which all notifications of this subscription have been passed to the
+   * listener.
+   */
   private LogIndex position = LogIndex.ZERO;
 
   private boolean hasDemand;
@@ -74,33 +93,49 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
 
   private Optional<RaftException> failure = Optional.empty();
 
-  /** Receives what happens to a subscription, on the actor's thread. */
+  /**
+   * Receives the notifications and the lifecycle events of a subscription. The methods are called
+   * on the actor's thread.
+   */
   public interface Listener {
-    /** The subscription is open, and has the notifications after this index. */
+    /**
+     * Called when the subscription is open. The subscription will deliver the notifications after
+     * the log index {@code after}.
+     */
     void opened(LogIndex after);
 
-    /** The answer to one {@link Message#FETCH}: at least one notification. */
+    /**
+     * Called with the answer to one {@link Message#FETCH}. The list contains at least one
+     * notification.
+     */
     void received(List<SerializedNotification> notifications);
 
     /**
-     * The actor has stopped.
+     * Called when the actor has stopped.
      *
-     * @param failure empty if it was cancelled, or its actor system terminates
+     * @param failure the reason why the subscription failed, or empty if it was cancelled or the
+     *     actor system is terminating
      */
     void ended(Optional<RaftException> failure);
   }
 
   public enum Message {
-    /** Asks for the next notifications. Must not be repeated before they have arrived. */
+    /**
+     * Requests the next page of notifications. The message must not be sent again until the
+     * listener has received that page.
+     */
     FETCH,
     CANCEL
   }
 
   private enum Timer {
     RETRY,
-    /** No peer has served the subscription for too long. */
+    /** Fails the subscription, because no peer has served it within the timeout. */
     GIVE_UP,
-    /** No peer has delivered the values that one peer can't serve. */
+    /**
+     * Fails the subscription, because the {@link GapSearch} has not found a peer that can deliver
+     * the requested values in time.
+     */
     END_SEARCH
   }
 
@@ -128,7 +163,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   }
 
   /**
-   * @param isTimeManual whether a test moves the time with Pekko's {@code ManualTime}
+   * Creates the behavior of a subscriber, which immediately starts to open the subscription.
+   *
+   * @param isTimeManual true if a test advances the clock with Pekko's {@code ManualTime}
    */
   public static Behavior<Message> create(
       ClientSetup setup, SubscriptionStart start, Listener listener, boolean isTimeManual) {
@@ -164,14 +201,15 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     return !groupId.equals(GroupId.NONE);
   }
 
-  // Requests.
+  // Sending requests.
 
   private Behavior<Object> send() {
     attempt++;
     var now = setup.nanoTime().getAsLong();
     for (var to = nextPeer(now); to.isPresent(); to = nextPeer(now)) {
       if (trySend(to.get())) {
-        // The same key as RETRY, so that each of the two timers replaces the other.
+        // Use the timer key RETRY for the reply timeout too, so that starting either timer cancels
+        // the other.
         timers.startSingleTimer(Timer.RETRY, new NoReply(to.get()), REPLY_TIMEOUT);
         return this;
       }
@@ -203,7 +241,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
               REPLY_TIMEOUT,
               onReply(to));
     }
-    // A peer refuses atLeast only after its leader has confirmed that the index does not exist.
+    // When resuming after an index, open with an atLeast read, which also validates that index. A
+    // peer rejects such a read as NO_SUCH_INDEX only after its leader has confirmed that the index
+    // does not exist.
     var consistency =
         start.after().map(ReadConsistency::atLeast).orElseGet(ReadConsistency::linearizable);
     return setup
@@ -221,7 +261,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     return reply -> self.tell(new Reply(number, from, reply));
   }
 
-  // Replies.
+  // Handling replies.
 
   private Behavior<Object> onReply(Reply reply) {
     attempt++;
@@ -256,7 +296,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
       hasDemand = false;
       listener.received(notifications);
     } else if (search.filter(it -> it.reason().reason() == Reason.OTHER_GROUP).isPresent()) {
-      endSearch(); // The group still exists. After a gap, this peer would merely lag behind it.
+      // An empty page proves that the subscriber's group still exists. It does not stop a search
+      // for discarded values, because this peer may simply not have applied those commands yet.
+      endSearch();
     }
   }
 
@@ -282,8 +324,11 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   }
 
   /**
-   * A jump of manual time ends the wait of a poll and its timeout at once. A peer of the same actor
-   * system is then silent only because it had no time to answer.
+   * Handles a request that was not answered in time, normally by avoiding the peer for a while.
+   *
+   * <p>The exception is a local peer in a test with {@code ManualTime}. A jump of the clock makes
+   * the peer's wait for new values and the subscriber's timeout expire at the same moment. The peer
+   * then had no time to answer, so the request is simply repeated.
    */
   private Behavior<Object> onSilence(PeerId peer) {
     return isTimeManual && setup.transport().isLocal(peer) ? send() : suspect(peer);
@@ -294,7 +339,10 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     return tryAnother(peer, BACKOFF.delayAfterFailure(failures));
   }
 
-  /** One peer's gap is no failure while another peer may have the values. */
+  /**
+   * Handles a peer's reply that it cannot deliver the requested values. The subscription does not
+   * fail immediately if another peer may still have the values; see {@link GapSearch}.
+   */
   private Behavior<Object> onUnable(PeerId from, SubscriptionFailed reason) {
     var peers = setup.peers().get();
     search = search.or(() -> Optional.of(new GapSearch(reason, peers)));
@@ -316,7 +364,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     }
   }
 
-  // The end.
+  // Failing and stopping.
 
   private SubscriptionFailed unavailable() {
     var timeout = isOpen() ? setup.settings().notifications().timeout() : start.timeout();

@@ -8,15 +8,21 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * How a subscription begins.
+ * The parameters with which a {@link SubscriberActor} opens a subscription to a group's
+ * notifications.
  *
- * @param after the index after which it counts; empty for the group's current index
- * @param leader the peer that probably leads
- * @param timeout how long the start may take
+ * @param after the log index after which notifications are delivered, or empty to start at the
+ *     group's current index
+ * @param leader the peer that probably leads, if known
+ * @param timeout how long opening the subscription may take
  */
 public record SubscriptionStart(
     Optional<LogIndex> after, Optional<PeerId> leader, Duration timeout) {
-  /** A start from now on holds commands back, so it gets only the timeout of a request. */
+  /**
+   * Creates the parameters with the configured timeout. A subscription that starts at the current
+   * index delays this actor system's commands to the group until it is open, so it uses the timeout
+   * of an ordinary client request instead of the timeout for notifications.
+   */
   public static SubscriptionStart of(
       Optional<LogIndex> after, Optional<PeerId> leader, PeerSettings settings) {
     var timeout =

@@ -17,8 +17,12 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
- * Combines heartbeats of many groups, and the replies to them, into one message for each
- * destination node. Heartbeats are collected for a short time, or until the message is full.
+ * Combines the heartbeats of many Raft groups, and the replies to such heartbeats, into one message
+ * for each destination node.
+ *
+ * <p>Without coalescing, a node that leads 1,000 idle groups would send 1,000 separate messages to
+ * a follower's node in each heartbeat interval. {@code RaftNode} therefore passes heartbeats to
+ * this class, which collects them for a short time or until the combined message is full.
  * Thread-safe.
  */
 public final class HeartbeatCoalescer {
@@ -33,18 +37,20 @@ public final class HeartbeatCoalescer {
   private final Consumer<Runnable> scheduleFlush;
   private final Map<Address, Batch> batches = new HashMap<>();
 
-  /** Sends a message without waiting for a reply. */
+  /** The callback through which the coalescer sends its messages. */
   public interface Sender {
     /**
-     * @param bytes the approximate size of the coalesced heartbeats in bytes; 0 for a single
+     * Sends a message to a node without waiting for a reply.
+     *
+     * @param bytes the approximate size of the coalesced heartbeats in bytes, or 0 for a single
      *     heartbeat
      */
     void send(Address node, NodeMessage message, int bytes);
   }
 
   /**
-   * The sender and the receiver of a heartbeat. A later heartbeat replaces a waiting one with the
-   * same sender and receiver.
+   * The sending and the receiving peer of a heartbeat or reply. A batch holds at most one message
+   * for each pair, so a later message replaces a message that is still waiting.
    */
   private record PeerPair(String group, PeerId from, PeerId to) {
     static PeerPair of(PeerDelivery delivery) {
@@ -69,8 +75,11 @@ public final class HeartbeatCoalescer {
   }
 
   /**
+   * Creates a coalescer.
+   *
    * @param maxBytes the maximum size of a coalesced message, in bytes
-   * @param scheduleFlush runs a task when the heartbeats have waited long enough
+   * @param scheduleFlush schedules the given task, which sends a batch, to run after the maximum
+   *     time for which a heartbeat may be delayed
    */
   public HeartbeatCoalescer(Sender sender, int maxBytes, Consumer<Runnable> scheduleFlush) {
     this.sender = sender;
@@ -102,8 +111,8 @@ public final class HeartbeatCoalescer {
   }
 
   /**
-   * Sends a batch. A batch of one heartbeat is sent as an ordinary message, so that the receiver
-   * replies at once.
+   * Sends a batch. A batch that contains a single heartbeat is sent as an ordinary message, so that
+   * the receiver replies immediately instead of delaying its reply.
    */
   private void send(Address node, Batch batch) {
     var deliveries = List.copyOf(batch.deliveries.values());
@@ -115,8 +124,9 @@ public final class HeartbeatCoalescer {
   }
 
   /**
-   * The maximum size of a serialized heartbeat or reply, in bytes. The names of the group and the
-   * peers are ASCII, one byte per character. The sender's name occurs twice.
+   * Returns an upper bound for the serialized size of a heartbeat or reply, in bytes. The names of
+   * the group and the peers are ASCII, so each character counts as one byte. The sender's name is
+   * counted twice because it is serialized twice.
    */
   public static int maxSize(PeerDelivery delivery) {
     return MAX_BYTES_WITHOUT_NAMES
@@ -126,12 +136,16 @@ public final class HeartbeatCoalescer {
   }
 
   /**
-   * The coalesced heartbeats that this node has received and its peers have not answered yet. The
-   * reply to such a heartbeat may be delayed and coalesced as well, because the leader only needs
-   * to know that the follower is alive. Thread-safe.
+   * Tracks the coalesced heartbeats that this node has received and that its followers have not
+   * answered yet. {@code RaftNode} uses this record of heartbeats to recognize the replies that may
+   * be delayed and coalesced as well. Such a reply is not urgent, because it only shows the leader
+   * that the follower is alive. Thread-safe.
    */
   public static final class UnansweredHeartbeats {
-    /** The number of heartbeats that are remembered; replies to older ones are sent at once. */
+    /**
+     * The maximum number of heartbeats that are tracked. Beyond this number, the oldest entry is
+     * evicted, and the reply to that heartbeat is sent without delay.
+     */
     static final int CAPACITY = 1 << 16;
 
     /** The latest unanswered heartbeat of each follower. */
@@ -154,9 +168,10 @@ public final class HeartbeatCoalescer {
     }
 
     /**
-     * Removes the heartbeat that a message answers.
+     * Removes the recorded heartbeat that an outbound message answers, if there is such a
+     * heartbeat.
      *
-     * @return whether the message is the first reply to a coalesced heartbeat
+     * @return true if the message is the first reply to a coalesced heartbeat
      */
     public synchronized boolean removeIfAnsweredBy(PeerDelivery delivery) {
       return delivery.message() instanceof AppendAccepted reply

@@ -2,26 +2,29 @@ package io.pekkoraft.internal.core.transport.liveness;
 
 import org.apache.pekko.actor.Address;
 
-/** A change in the reachability of another node. */
+/**
+ * A change in the reachability of another node, which {@link NodeFailureDetector} reports to its
+ * listeners.
+ */
 public sealed interface NodeEvent {
   Address node();
 
   /**
-   * The node has started to answer pings.
+   * Reports that a node has started to answer pings.
    *
-   * @param uid changes with each start of the node
+   * @param uid identifies the node's current run; the uid changes each time the node starts
    */
   record Reachable(Address node, long uid) implements NodeEvent {}
 
   /**
-   * The node has announced that it is shutting down. It still answers the requests that it has
-   * received, but should not be sent new ones.
+   * Reports that a node has announced its shutdown. The node still answers the requests that it has
+   * already received, but should not be sent new requests.
    */
   record Leaving(Address node) implements NodeEvent {}
 
   /**
-   * The node no longer answers pings, or its process has ended. If the node was restarted, {@link
-   * Reachable} follows with the new uid.
+   * Reports that a node no longer answers pings, or that its process has exited. If the node was
+   * restarted, a {@link Reachable} event with the new uid follows.
    */
   record Unreachable(Address node) implements NodeEvent {}
 }

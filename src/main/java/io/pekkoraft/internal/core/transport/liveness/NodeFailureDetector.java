@@ -24,9 +24,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Pings the other nodes, and notifies its listeners when a node becomes reachable or unreachable.
- * It is the only judge of that: requests, followers that watch their leader, the placement's gossip
- * and the status all ask it. Along with the pings, it sends the announcements of this node's peers.
- * Thread-safe.
+ *
+ * <p>This class is the library's single source for the reachability of nodes. It is used to fail
+ * requests to a silent node, by followers that watch their leader's node, by the gossip of the
+ * replica placement, and for status reports. This class sends the pings and handles locking and
+ * time; the rules are in {@link NodeLiveness}. Each pong carries the node's uid, which changes when
+ * the node restarts.
+ *
+ * <p>Along with the pings, the detector sends announcements of the peers (group members) that run
+ * on this node, so that other nodes can learn their address. Thread-safe.
  */
 public final class NodeFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);
@@ -34,7 +40,10 @@ public final class NodeFailureDetector {
   /** The maximum number of peer announcements that are sent to a node along with each ping. */
   private static final int ANNOUNCEMENTS_PER_PING = 20;
 
-  /** Enough for the first connections to the other nodes, and for their gossip. */
+  /**
+   * The period after the first ping in which {@link #hasJustStarted} returns true. It is long
+   * enough to establish the first connections to the other nodes and to receive their gossip.
+   */
   private static final Duration START_PERIOD = Duration.ofSeconds(5);
 
   private final NodeTransport nodeTransport;
@@ -51,23 +60,29 @@ public final class NodeFailureDetector {
   private final List<Consumer<NodeEvent>> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * The announcements of this node's peers, in the order in which they are sent. They are repeated
-   * in rotation, because a node that has restarted no longer knows the peers.
+   * The announcements of this node's peers, in the order in which they will be sent. The
+   * announcements are repeated in rotation, because a node that restarts loses the announcements
+   * that it has received.
    */
   private final Deque<PeerAnnouncement> announcements = new ArrayDeque<>();
 
   /**
-   * Whether the last refresh of the peers' addresses succeeded. Only the first failure in a row is
-   * logged.
+   * True if the last refresh of the peers' addresses succeeded. This flag ensures that only the
+   * first of several consecutive failures is logged.
    */
   private volatile boolean lastRefreshSucceeded = true;
 
-  /** When this node started, by {@link #clock}; from its first ping on, the time of that ping. */
+  /**
+   * The beginning of the {@link #START_PERIOD}, according to {@link #clock}. Initially this is the
+   * time at which the detector was created. It is reset when the first ping is sent.
+   */
   private volatile long startedAt;
 
   private volatile boolean hasPingedAny;
 
   /**
+   * Creates a failure detector. The caller must call {@link #tick} once per ping interval.
+   *
    * @param nanoTime a monotonic clock, in nanoseconds
    */
   public NodeFailureDetector(
@@ -87,7 +102,10 @@ public final class NodeFailureDetector {
     listeners.add(listener);
   }
 
-  /** Announces a peer of this node to nodes whose {@code PeerLocator} may not list it. */
+  /**
+   * Starts announcing to the other nodes that a peer runs on this node, because their {@code
+   * PeerLocator} may not list the peer.
+   */
   public synchronized void announce(String group, PeerId peer) {
     stopAnnouncing(group, peer);
     announcements.addFirst(new PeerAnnouncement(nodeTransport.self(), group, peer));
@@ -105,15 +123,15 @@ public final class NodeFailureDetector {
   }
 
   /**
-   * Refreshes the peers' addresses, pings all nodes and reports those that have become unreachable.
-   * Called once per ping interval. It must not throw, because a periodic task ends with its first
-   * exception.
+   * Refreshes the peers' addresses, pings all other nodes, and reports the nodes that have become
+   * unreachable. This method is called once per ping interval. It must not throw, because the
+   * scheduler cancels a periodic task after its first exception.
    */
   public void tick() {
     try {
       peerAddresses.refresh();
       lastRefreshSucceeded = true;
-    } catch (RuntimeException e) { // From a PeerLocator.
+    } catch (RuntimeException e) { // Thrown by a PeerLocator.
       if (lastRefreshSucceeded) {
         LOG.warn(
             "A PeerLocator threw an exception, so node {} does not learn the addresses of new"
@@ -163,8 +181,8 @@ public final class NodeFailureDetector {
   }
 
   /**
-   * Whether the node has sent a ping recently. If so, it is running and may still be waiting for
-   * replies to its requests.
+   * Returns true if the given node has recently sent a ping to this node. Such a node is running,
+   * and may still be waiting for replies to its requests.
    */
   public synchronized boolean hasPinged(Address node) {
     return liveness.hasPinged(node);
@@ -178,7 +196,10 @@ public final class NodeFailureDetector {
     update(() -> liveness.onProcessEnded(node));
   }
 
-  /** Whether the process that had this uid has certainly ended. */
+  /**
+   * Returns true if the node's process with the given uid is known to have exited. A node that has
+   * merely stopped answering does not count as exited.
+   */
   public synchronized boolean hasEnded(Address node, long uid) {
     return liveness.hasEnded(node, uid);
   }
@@ -187,7 +208,7 @@ public final class NodeFailureDetector {
     update(() -> liveness.onLeaving(from, nodeLeaving.uid()));
   }
 
-  /** Tells the other nodes that this node is shutting down. */
+  /** Notifies the other nodes that this node is shutting down. */
   public void announceLeaving() {
     for (var node : otherNodes()) {
       nodeTransport.send(node, new NodeLeaving(nodeTransport.self(), nodeTransport.uid()), 0);
@@ -202,7 +223,11 @@ public final class NodeFailureDetector {
     return liveness.uidOf(node, clock.now());
   }
 
-  /** The listeners run without the lock, because they take locks of their own. */
+  /**
+   * Applies a change to the liveness state under the lock, and then passes the resulting events to
+   * the listeners. The listeners are called outside the lock, because they acquire locks of their
+   * own.
+   */
   private void update(Supplier<List<NodeEvent>> change) {
     List<NodeEvent> events;
     synchronized (this) {
@@ -211,7 +236,10 @@ public final class NodeFailureDetector {
     events.forEach(event -> listeners.forEach(listener -> notifyListener(listener, event)));
   }
 
-  /** Calls a listener and logs its exception, so that the other listeners are still called. */
+  /**
+   * Calls a listener. If the listener throws, the exception is only logged, so that the other
+   * listeners are still called.
+   */
   private static void notifyListener(Consumer<NodeEvent> listener, NodeEvent event) {
     try {
       listener.accept(event);

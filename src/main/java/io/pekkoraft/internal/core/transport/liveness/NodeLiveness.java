@@ -12,9 +12,16 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.Address;
 
 /**
- * Decides which nodes are reachable, from the pongs with which they answer pings. The age of a pong
- * is measured from the time at which its ping was sent, so that a late pong does not make a node
- * count as reachable. All times are nanoseconds of a monotonic clock. Not thread-safe.
+ * Decides which nodes are reachable, based on the pongs with which they answer pings. This class
+ * holds the state and the rules of {@link NodeFailureDetector}. It performs no I/O, and its methods
+ * return the events that the detector must publish.
+ *
+ * <p>A node is reachable while its latest pong is recent enough. The age of a pong is measured from
+ * the time at which the ping was sent, so that a pong that was delayed for a long time does not
+ * make a node count as reachable. Each pong carries the node's uid, which changes when the node
+ * restarts.
+ *
+ * <p>All times are nanoseconds of a monotonic clock. Not thread-safe.
  */
 final class NodeLiveness {
   /**
@@ -33,13 +40,13 @@ final class NodeLiveness {
   /** The uid of each node that has announced its shutdown. */
   private final Map<Address, Long> leavingUids = new TreeMap<>(Address.addressOrdering());
 
-  /** The last uid of each node that has ever answered. */
+  /** For each node that has ever been reachable, the uid in its last accepted pong. */
   private final Map<Address, Long> lastUids = new TreeMap<>(Address.addressOrdering());
 
-  /** For each node, the uid of its last process that is known to have ended. */
+  /** For each node, the uid of its latest process that is known to have exited. */
   private final Map<Address, Long> endedUids = new TreeMap<>(Address.addressOrdering());
 
-  /** The time of the last ping from each node that has sent one recently. */
+  /** For each node that has recently pinged this node, the time at which its last ping arrived. */
   private final Map<Address, Long> lastPingTimes = new TreeMap<>(Address.addressOrdering());
 
   /** The uid in the last pong of a reachable node, and the send time of the matching ping. */
@@ -57,22 +64,25 @@ final class NodeLiveness {
   }
 
   /**
-   * Records a pong.
+   * Records a pong, unless the pong is too old, is out of order, or comes from a process that has
+   * announced its shutdown.
    *
-   * @return the resulting events
+   * @return the resulting events. If the uid shows that a reachable node has restarted, these are
+   *     {@code Unreachable} followed by {@code Reachable}
    */
   List<NodeEvent> onPong(Address node, NodeMessage.Pong pong, long now) {
     var uid = pong.uid();
     var sentAt = pong.sentAt();
     var previous = lastPongs.get(node);
     var lastPong = new LastPong(uid, sentAt);
-    // A round-trip time above half of the upper limit is ignored: the node may have been paused or
-    // disconnected.
+    // Ignore a round-trip time above half of the upper limit, because the node may have been paused
+    // or disconnected rather than slow.
     if (2 * (now - sentAt) <= maxUnreachableAfterNanos) {
       roundTripTimes.add(Duration.ofNanos(now - sentAt), now);
     }
     var isLate = isUnreachable(lastPong, now);
-    // A ping from before this node's restart was timed by another clock, which may have been ahead.
+    // The pong may answer a ping from before this node restarted. Such a ping was timed by a
+    // different clock, so its send time can be in the future.
     var isFromFuture = sentAt - now > 0;
     var isLeaving = Long.valueOf(uid).equals(leavingUids.get(node));
     var isReordered = previous != null && sentAt - previous.sentAt() < 0;
@@ -81,7 +91,9 @@ final class NodeLiveness {
     }
     lastPongs.put(node, lastPong);
     lastUids.put(node, uid);
-    endedUids.remove(node, uid); // The process still runs: only its port was closed for a moment.
+    // If this process was reported as exited, the pong disproves that: its port was only closed
+    // briefly.
+    endedUids.remove(node, uid);
     if (previous == null) {
       return List.of(new NodeEvent.Reachable(node, uid));
     }
@@ -91,8 +103,8 @@ final class NodeLiveness {
   }
 
   /**
-   * Records that a node has announced its shutdown. Its pongs do not count until it has been
-   * restarted.
+   * Records that a node has announced its shutdown, and returns the resulting events. Further pongs
+   * from the node are ignored until it has restarted with a new uid.
    */
   List<NodeEvent> onLeaving(Address node, long uid) {
     leavingUids.put(node, uid);
@@ -104,7 +116,7 @@ final class NodeLiveness {
     return List.of(new NodeEvent.Leaving(node));
   }
 
-  /** Records that the process of a node has ended. */
+  /** Records that the process of a node has exited, and returns the resulting events. */
   List<NodeEvent> onProcessEnded(Address node) {
     var uid = lastUids.get(node);
     if (uid == null || uid.equals(endedUids.put(node, uid))) {
@@ -114,7 +126,10 @@ final class NodeLiveness {
     return List.of(new NodeEvent.Unreachable(node));
   }
 
-  /** Whether the process with this uid has ended, or the node now answers with another uid. */
+  /**
+   * Returns true if the node's process with the given uid is known to have exited, or if the node
+   * now answers with a different uid.
+   */
   boolean hasEnded(Address node, long uid) {
     var previous = lastPongs.get(node);
     return previous != null && previous.uid() != uid
@@ -126,7 +141,8 @@ final class NodeLiveness {
   }
 
   /**
-   * Whether the node has sent a ping recently. This includes nodes that this node does not ping.
+   * Returns true if the given node has recently sent a ping to this node, whether or not this node
+   * also pings that node.
    */
   boolean hasPinged(Address node) {
     return lastPingTimes.containsKey(node);
@@ -152,7 +168,7 @@ final class NodeLiveness {
     return events;
   }
 
-  /** The uid of a node; empty if the node is not reachable. */
+  /** Returns the current uid of a node, or empty if the node is not reachable. */
   Optional<Long> uidOf(Address node, long now) {
     return Optional.ofNullable(lastPongs.get(node))
         .filter(lastPong -> !isUnreachable(lastPong, now))

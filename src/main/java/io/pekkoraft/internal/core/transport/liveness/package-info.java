@@ -1,2 +1,5 @@
-/** Detects unreachable nodes, and coalesces the heartbeats that several groups send to one node. */
+/**
+ * Detects unreachable nodes by pinging them, and combines the heartbeats that several Raft groups
+ * send to the same node into one message.
+ */
 package io.pekkoraft.internal.core.transport.liveness;

@@ -14,9 +14,14 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The calls of a service whose requests and successful replies end with the sender's {@link
- * io.pekkoraft.internal.core.common.clock.LogicalClock}. A write that follows such a message has a
- * higher offset than the writes before it.
+ * Sends and serves the requests of one {@link NodeService}, and synchronizes the {@link
+ * io.pekkoraft.internal.core.common.clock.LogicalClock} of the two nodes with each call.
+ *
+ * <p>The sender appends its clock value to each request and each successful reply. The receiver
+ * removes the value and advances its own clock. The event store uses that clock as a lower bound
+ * for offsets, which define the order of all writes. A write that follows such a message therefore
+ * has a higher offset than the writes that the sender knew of, even if the wall clocks of the nodes
+ * differ. Both nodes must use this class for the service.
  */
 public record ClockedCalls(RaftNode node, String service) {
   public void serve(NodeService handler) {
@@ -42,7 +47,11 @@ public record ClockedCalls(RaftNode node, String service) {
     return call(to, content, timeout, part -> {});
   }
 
-  /** See {@link RaftNode#call}. */
+  /**
+   * Sends a request like {@link RaftNode#call}, with the logical clock value appended. The clock
+   * value in the reply, and in each earlier part of the reply, is removed before the caller
+   * receives the content.
+   */
   public CompletableFuture<StatusReply<byte[]>> call(
       Address to, byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
     var result = new CompletableFuture<StatusReply<byte[]>>();

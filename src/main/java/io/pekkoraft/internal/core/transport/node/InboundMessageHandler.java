@@ -30,10 +30,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates the messages from other nodes, and dispatches them to the local peers, {@link
- * InboundRequests}, {@link OutboundRequests} or the failure detector. A message is counted and
- * dropped if it does not come from the known address of its sender, or if its receiver does not run
- * on this node.
+ * Validates the messages that arrive from other nodes, and dispatches them to the local peers (Raft
+ * group members), {@link InboundRequests}, {@link OutboundRequests} or the failure detector. {@link
+ * RaftNode} passes every received message to this class.
+ *
+ * <p>A message is dropped and counted if it does not come from the known address of its sender, or
+ * if its receiver does not run on this node. The known addresses come from {@link PeerAddresses}.
+ * Two kinds of sender have restricted access:
+ *
+ * <ul>
+ *   <li>The node of a <em>discovered member</em>, which {@link PeerDiscovery} has found, may send
+ *       only messages that concern that member's group.
+ *   <li>A <em>newcomer</em> is a node whose address is not known at all. With {@code
+ *       pekko-raft.node.accept-newcomers} on, it may send pings, requests and announcements of its
+ *       peers. Otherwise it may only call the services that accept newcomers.
+ * </ul>
  */
 final class InboundMessageHandler {
   private static final Logger LOG = LoggerFactory.getLogger(InboundMessageHandler.class);
@@ -49,6 +60,9 @@ final class InboundMessageHandler {
   private volatile LocalPeers peers = LocalPeers.NONE;
 
   /**
+   * Creates a handler. Messages for peers are dropped until the local peers have been set with
+   * {@link #serve}.
+   *
    * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
    *     and send requests
    */
@@ -79,8 +93,8 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Handles a message. Does not throw, because an exception would close the connection, and the
-   * messages behind this one would be lost.
+   * Handles a message from another node. This method does not throw, because an exception would
+   * close the connection, and the subsequent messages on that connection would be lost.
    */
   void receive(NodeMessage message) {
     if (message instanceof CoalescedMessages coalescedMessages) {
@@ -133,7 +147,10 @@ final class InboundMessageHandler {
     }
   }
 
-  /** The address of the sender; empty if it may not send this message. */
+  /**
+   * Returns the address of the node that sent the message, or empty if that node is not allowed to
+   * send this message.
+   */
   private Optional<Address> senderOf(NodeMessage message) {
     var known = peerAddresses.node(message.from());
     return known.isPresent()
@@ -145,9 +162,10 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Whether the node of a discovered member may send this message. Only its group vouches for it,
-   * so it gets no access to the other groups and services of this node. {@link #accepts} checks the
-   * messages between peers.
+   * Returns true if the node of a discovered member may send this message. Such a node is known
+   * only because another node of its group has reported it, so it is denied access to the other
+   * groups and services of this node. Messages between peers pass this check, and are validated by
+   * {@link #accepts} instead.
    */
   private boolean concernsOwnGroup(Address node, NodeMessage message) {
     if (message instanceof ClientRequest request) {
@@ -160,9 +178,9 @@ final class InboundMessageHandler {
   }
 
   /**
-   * The address of a sender that no {@code PeerLocator} lists, such as a node with a client but no
-   * peers. Empty unless this node or the requested service accepts newcomers, and the message is a
-   * ping or a request.
+   * Returns the address of a sender that no {@code PeerLocator} lists, such as a node that runs a
+   * client but no peers. The result is empty unless the message is a request to a service that
+   * accepts newcomers, or this node accepts newcomers and the message is a ping or a request.
    */
   private Optional<Address> newcomerAddress(NodeMessage message) {
     return inboundRequests.acceptsNewcomer(message)
@@ -172,7 +190,8 @@ final class InboundMessageHandler {
   }
 
   private static Address addressOf(NodeMessage message) {
-    // The address is made printable, because the exception for an invalid one is logged.
+    // Sanitize the address first, because an invalid address appears in an exception that is
+    // logged.
     var from = AddressFromURIString.parse(PrintableText.line(message.from()));
     if (!from.hasGlobalScope()) {
       throw new IllegalArgumentException(from + " is not an address that other nodes can reach.");
@@ -190,7 +209,9 @@ final class InboundMessageHandler {
   }
 
   private void onAnnouncement(PeerAnnouncement announcement) {
-    if (!acceptNewcomers) { // Announcements are ignored; only the PeerLocator counts.
+    // Without accept-newcomers, only the PeerLocator is trusted, so ignore the announcement. Count
+    // it as dropped if its sender is unknown.
+    if (!acceptNewcomers) {
       if (senderOf(announcement).isEmpty()) {
         dropFromUnknownSender(announcement);
       }
@@ -217,23 +238,24 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Delivers one of the coalesced messages, and records it so that the peer's reply may be
-   * coalesced too.
+   * Delivers one message out of a coalesced batch. If the message is a heartbeat, it is also
+   * recorded, so that the peer's reply may be coalesced too.
    */
   private void deliverCoalesced(PeerDelivery delivery) {
     var from = senderOf(delivery);
     if (from.isEmpty()) {
       dropFromUnknownSender(delivery);
     } else if (accepts(from.get(), delivery)) {
-      // Recorded before the delivery, because the peer may reply at once on another thread.
+      // Record the heartbeat before delivering it, because the peer may reply immediately on
+      // another thread.
       unansweredHeartbeats.add(delivery);
       tell(delivery);
     }
   }
 
   /**
-   * Whether the group of a message is known, and its sender is at its known address. Otherwise the
-   * message is counted as dropped.
+   * Returns true if the message's group is known on this node, and the message comes from the node
+   * on which the sending peer is known to run. Otherwise this method counts the message as dropped.
    */
   private boolean accepts(Address from, PeerDelivery delivery) {
     if (!peerAddresses.hasLocator(delivery.group())) {

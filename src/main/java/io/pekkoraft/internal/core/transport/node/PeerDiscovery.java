@@ -31,12 +31,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the members that a group has gained since the application wrote its map of nodes. This node
- * asks the group's other nodes in turn for the members and their addresses.
+ * Discovers the members that have joined a Raft group since the application configured its fixed
+ * map from peers (group members) to nodes. This node periodically asks the group's other nodes, in
+ * turn, for the current members and their addresses. This class also answers such requests from
+ * other nodes.
  *
- * <p>It also asks while it sends no requests. Otherwise an idle client that knows n1 to n3 would be
- * lost once n4 to n6 have replaced them. A node names only members of its peer's configuration, so
- * an announcement alone makes no address known to others.
+ * <p>Discovery runs even while the application sends no requests. Otherwise an idle client that
+ * knows only the nodes n1 to n3 could no longer find the group after n4 to n6 have replaced them.
+ *
+ * <p>A node reports only the members in the Raft configuration of its own peer. An address that a
+ * node has merely announced, without being a member, is therefore not passed on to other nodes.
  */
 final class PeerDiscovery implements NodeService {
   static final String SERVICE = "pekko-raft-members/1";
@@ -45,7 +49,10 @@ final class PeerDiscovery implements NodeService {
   private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** Limits the traffic of a node with many groups, each of which is then asked less often. */
+  /**
+   * The maximum number of groups that one {@link #tick} handles. This limits the traffic of a node
+   * with many groups, at the cost of querying each group less often.
+   */
   private static final int GROUPS_PER_TICK = 20;
 
   private final RaftNode node;
@@ -55,12 +62,18 @@ final class PeerDiscovery implements NodeService {
   private final Queue<Turn> rotation = new ConcurrentLinkedQueue<>();
 
   /**
-   * @param count the number of requests so far
-   * @param due the time of the next request, in nanoseconds
+   * The entry of one group in the rotation of discovery requests.
+   *
+   * @param count the number of requests that were sent for the group so far, which selects the next
+   *     node to ask
+   * @param due the earliest time for the next request, in nanoseconds of the monotonic clock
    */
   private record Turn(String group, long count, long due) {}
 
-  /** The reply. The request is the name of the group. */
+  /**
+   * The reply to a discovery request, which lists the members of a group and their nodes. The
+   * request itself consists only of the group's name.
+   */
   record Members(long groupId, boolean isFromLeader, List<Member> members) {}
 
   record Member(String peer, String node) {}
@@ -71,7 +84,10 @@ final class PeerDiscovery implements NodeService {
     this.localPeers = localPeers;
   }
 
-  /** The group that a message asks about; empty if it is no request to this service. */
+  /**
+   * Returns the name of the group that a discovery request asks about, or empty if the message is
+   * not a request to this service.
+   */
   static Optional<String> groupOf(NodeMessage message) {
     return message instanceof ServiceRequest request && request.service().equals(SERVICE)
         ? Optional.of(new String(request.content(), UTF_8))
@@ -84,7 +100,10 @@ final class PeerDiscovery implements NodeService {
     }
   }
 
-  /** Sends the requests that are due. Called once per ping interval, by one thread at a time. */
+  /**
+   * Sends the discovery requests that are due. This method is called once per ping interval, by one
+   * thread at a time.
+   */
   void tick() {
     for (var left = Math.min(groups.size(), GROUPS_PER_TICK); left > 0; left--) {
       Optional.ofNullable(rotation.poll()).map(this::askIfDue).ifPresent(rotation::add);
@@ -101,8 +120,7 @@ final class PeerDiscovery implements NodeService {
     var asked = nodes.get((int) (turn.count() % nodes.size()));
     node.call(asked, SERVICE, group.getBytes(UTF_8), TIMEOUT)
         .thenApply(reply -> RaftCbor.read(Bytes.wrap(reply.getValue()), Members.class))
-        .thenAccept(
-            members -> record(group, asked, members)); // The next turn makes up for a failure.
+        .thenAccept(members -> record(group, asked, members)); // On failure, the next turn retries.
     return new Turn(group, turn.count() + 1, now + INTERVAL.toNanos());
   }
 
@@ -116,7 +134,7 @@ final class PeerDiscovery implements NodeService {
   private void record(String group, Address asked, Members reply) {
     var ownId = localPeers.get().groupIdOf(group);
     if (!ownId.equals(GroupId.NONE) && ownId.value() != reply.groupId()) {
-      return; // Another group has the same name.
+      return; // The reply is about a different group that has the same name.
     }
     var members = new TreeMap<PeerId, Address>();
     for (var member : reply.members()) {

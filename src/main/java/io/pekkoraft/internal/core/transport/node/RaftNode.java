@@ -60,22 +60,31 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Connects this actor system to the other nodes that run peers. The first call of {@link #get}
- * starts this extension. It needs Pekko's remoting: add {@code include "pekko-raft-node"} to the
- * application's configuration to enable remoting with suitable settings. Thread-safe.
+ * The extension that connects this actor system (a node) to the other nodes that run peers, the
+ * members of Raft groups. All groups and services of the node share its connections and its failure
+ * detector.
+ *
+ * <p>The extension carries three kinds of traffic: Raft messages between peers ({@link #send}),
+ * client requests to a peer ({@link #ask}), and requests or one-way messages to a named service of
+ * another node ({@link #call}, {@link #tell}). A {@link PeerLocator} for each group provides the
+ * addresses of the peers.
+ *
+ * <p>The first call of {@link #get} starts the extension. It requires Pekko's remoting: add {@code
+ * include "pekko-raft-node"} to the application's configuration to enable remoting with suitable
+ * settings. Thread-safe.
  */
 public final class RaftNode implements Extension {
   private static final ExtensionKey<RaftNode> ID = new ExtensionKey<>(RaftNode::new);
 
   /**
    * How often a node that is shutting down checks whether it has answered all requests. The first
-   * check also waits this long, so that requests which are still on their way can arrive.
+   * check is also delayed by this interval, so that requests that are still in transit can arrive.
    */
   private static final Duration SHUTDOWN_CHECK_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * How often announced peers are cleaned up. A peer is forgotten if it was not announced again
-   * during the last interval.
+   * How often the peers that other nodes have announced are checked for expiry. A peer's address is
+   * removed if its announcement was not repeated during the last interval.
    */
   private static final Duration ANNOUNCEMENT_CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
@@ -144,7 +153,8 @@ public final class RaftNode implements Extension {
     nodeTransport.start(new TransportListener());
     CoordinatedShutdown.get(system)
         .addTask(
-            // The previous phase has already transferred leadership.
+            // Announce the shutdown only in this phase, after the previous phase has transferred
+            // leadership.
             ShutdownPhases.of(system).announceLeaving(),
             "pekko-raft-announce-leaving",
             this::leave);
@@ -162,7 +172,10 @@ public final class RaftNode implements Extension {
     peerDiscovery.tick();
   }
 
-  /** Replaces the connections of a node, in a simulation or a test. */
+  /**
+   * An actor system setup that replaces the node's TCP transport with another {@link
+   * NodeTransport}, for simulations and tests.
+   */
   public static final class TransportSetup extends Setup {
     private final Function<ExtendedActorSystem, NodeTransport> factory;
 
@@ -181,7 +194,9 @@ public final class RaftNode implements Extension {
               + " classpath(\"pekko-raft-node\") (or \"pekko-raft\", for a Pekko Cluster)"
               + " to the application's configuration.");
     }
-    var tcp = TcpSettings.of(config); // Reports a missing Netty before its classes are loaded.
+    // Read the settings first. This reports a missing Netty dependency before TcpTransport loads
+    // Netty's classes.
+    var tcp = TcpSettings.of(config);
     return new TcpTransport(system, address, new SplittableRandom().nextLong(), tcp);
   }
 
@@ -198,8 +213,8 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Closes the connections of this library at once, as if the process was killed. Has no effect on
-   * Pekko's remoting. For demos and tests.
+   * Closes this library's connections immediately, as if the process had been killed. Pekko's
+   * remoting is not affected. Demos and tests use this method to simulate a crash.
    */
   public void disconnect() {
     nodeTransport.disconnect();
@@ -254,8 +269,8 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Tells the other nodes that this node is shutting down. Completes when this node has answered
-   * their requests in flight, or after the shutdown timeout.
+   * Notifies the other nodes that this node is shutting down. The returned stage completes when
+   * this node has answered their requests in flight, or after the shutdown timeout.
    */
   private CompletionStage<Done> leave() {
     nodeFailureDetector.announceLeaving();
@@ -290,7 +305,8 @@ public final class RaftNode implements Extension {
     var latestRequestNumber = outboundRequests.latestRequestNumber();
     if (event instanceof NodeEvent.Unreachable unreachable) {
       outboundRequests.failRequestsTo(unreachable.node(), latestRequestNumber);
-      // A node that already has a new uid was restarted, and its connection works.
+      // Do not reconnect to a node that already answers with a new uid. That node was restarted,
+      // and the connection to it works.
       if (nodeFailureDetector.uidOf(unreachable.node()).isEmpty()) {
         nodeTransport.reconnect(unreachable.node());
       }
@@ -302,25 +318,25 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Returns this node, and starts it at the first call.
+   * Returns the extension of the actor system, and starts it on the first call.
    *
-   * @throws IllegalArgumentException when a setting is missing or invalid
+   * @throws IllegalArgumentException if a setting is missing or invalid
    */
   public static RaftNode get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
-  /** This node, if it was started. */
+  /** Returns the extension of the actor system, or empty if it has not been started. */
   public static Optional<RaftNode> find(ActorSystem<?> system) {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
   }
 
-  /** The address at which other nodes reach this one. */
+  /** Returns the address at which other nodes reach this node. */
   public Address address() {
     return address;
   }
 
-  /** The uid of this node, which changes with each start. */
+  /** Returns the uid of this node, which changes each time the node starts. */
   public long uid() {
     return nodeTransport.uid();
   }
@@ -333,66 +349,86 @@ public final class RaftNode implements Extension {
     return systemClock;
   }
 
-  /** Sets the receiver of messages from other nodes. */
+  /** Sets the local peers to which messages and requests from other nodes are delivered. */
   public void serve(LocalPeers peers) {
     localPeers = peers;
     inboundMessageHandler.serve(peers);
   }
 
   /**
-   * Sets the locator of a group's peers. Messages of groups without a locator are neither sent nor
-   * accepted.
+   * Sets the locator that provides the nodes of a group's peers. Messages of a group without a
+   * locator are neither sent nor accepted.
    */
   public void useLocator(String group, PeerLocator locator) {
     peerAddresses.useLocator(group, locator);
   }
 
-  /** Keeps looking for members of the group that its locator does not list. */
+  /**
+   * Starts asking the group's other nodes periodically for members that the group's locator does
+   * not list. See {@link PeerDiscovery}.
+   */
   public void discoverMembersOf(String group) {
     peerDiscovery.add(group);
   }
 
   /**
-   * Announces a peer of this node periodically to all other nodes. Nodes whose {@link PeerLocator}
-   * does not list the peer accept the announcement if their setting {@code accept-newcomers} is on.
+   * Starts announcing periodically to all other nodes that a peer runs on this node. A node whose
+   * {@link PeerLocator} does not list the peer accepts the announcement if its setting {@code
+   * accept-newcomers} is on.
    */
   public void announce(String group, PeerId peer) {
     nodeFailureDetector.announce(group, peer);
   }
 
-  /** Ends the announcements of a peer, so that the other nodes forget it. */
+  /**
+   * Stops announcing a peer. The nodes that know the peer only from its announcements eventually
+   * remove its address.
+   */
   public void stopAnnouncing(String group, PeerId peer) {
     nodeFailureDetector.stopAnnouncing(group, peer);
   }
 
-  /** See {@link PeerLocator#checksQuorums}. */
+  /**
+   * Returns true if a dedicated readiness check handles an unreachable quorum of the group. See
+   * {@link PeerLocator#checksQuorums}.
+   */
   public boolean locatorChecksQuorum(String group) {
     return peerAddresses.checksQuorum(group);
   }
 
-  /** Whether the peer is being added to its group or removed from it. */
+  /**
+   * Returns true if the group's locator reports that the peer is being added to the group, is being
+   * removed from it, or has been removed.
+   */
   public boolean isMoving(String group, PeerId peer) {
     return peerAddresses.isMoving(group, peer);
   }
 
-  /** See {@link PeerLocator#isInactive}. */
+  /**
+   * Returns true if the group's locator reports that no request depends on the group. See {@link
+   * PeerLocator#isInactive}.
+   */
   public boolean isInactive(String group) {
     return peerAddresses.isInactive(group);
   }
 
-  /** The peers of a group that its locator lists, or that this node has learned of. */
+  /**
+   * Returns the peers of a group that its locator lists, or that this node has learned of through
+   * announcements or discovery.
+   */
   public SortedSet<PeerId> peersOf(String group) {
     return peerAddresses.peersOf(group);
   }
 
-  /** The node of a peer; empty when it is unknown. */
+  /** Returns the node on which a peer runs, or empty if the node is unknown. */
   public Optional<Address> nodeOf(String group, PeerId peer) {
     return peerAddresses.of(group, peer);
   }
 
   /**
-   * Sends a message to a peer on another node, without waiting for a reply. If the message answers
-   * a coalesced heartbeat, it may wait to be coalesced with the replies of other groups.
+   * Sends a Raft message to a peer on another node, without waiting for a reply. If the message
+   * answers a coalesced heartbeat (a heartbeat that arrived in one message with the heartbeats of
+   * other groups), it may be delayed briefly to be combined with the replies of other groups.
    */
   public void send(Address node, String group, PeerId to, PeerEnvelope envelope) {
     var delivery = delivery(group, to, envelope);
@@ -403,7 +439,10 @@ public final class RaftNode implements Extension {
     }
   }
 
-  /** Sends a heartbeat, which may wait to be coalesced with those of other groups. */
+  /**
+   * Sends a heartbeat, which may be delayed briefly to be combined with the heartbeats that other
+   * groups send to the same node.
+   */
   public void sendCoalesced(Address node, String group, PeerId to, PeerEnvelope envelope) {
     heartbeatCoalescer.add(node, delivery(group, to, envelope));
   }
@@ -413,17 +452,20 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Sends a request to a peer on another node. If this node runs a peer of the group, a peer of
-   * another group with the same name refuses the request. Such a peer still answers {@code
+   * Sends a client request to a peer on another node.
+   *
+   * <p>If this node runs a peer of the group, the request carries the group's id, so that a peer of
+   * a different group with the same name rejects the request. Such a peer still answers {@code
    * Explain}, so that operators can find the misconfiguration.
    *
-   * @param request the request. Its {@code replyTo} is ignored, because the returned future gets
-   *     the reply
+   * @param request the request. Its {@code replyTo} is ignored, because the reply completes the
+   *     returned future
    * @param timeout how long to wait for the reply; limited to one day
-   * @return the peer's reply. Fails with a {@link java.util.concurrent.TimeoutException} after
-   *     {@code timeout}. If the node can't be reached or restarts meanwhile, a {@code
+   * @return the peer's reply. The future fails with a {@link java.util.concurrent.TimeoutException}
+   *     after {@code timeout}. If the node cannot be reached or restarts in the meantime, a {@code
    *     ClientMessage.Request} is answered with an error {@code StatusReply}; for any other
-   *     message, the future fails at once. Callbacks on the future must not block
+   *     message, the future fails without waiting for the timeout. Callbacks on the future must not
+   *     block
    */
   public CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
@@ -441,18 +483,25 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a service of another node.
    *
-   * <p>A request may arrive after later ones only if it has already failed with an unknown outcome
-   * and is still on its way.
+   * <p>Requests to the same node normally arrive in the order in which they were sent. The
+   * exception is a request that has already failed with an unknown outcome but is still in transit,
+   * which may arrive after later requests.
    *
-   * @return a {@link org.apache.pekko.pattern.StatusReply} with the service's reply, or with the
-   *     failure; fails like {@link #ask}
+   * @return a {@link org.apache.pekko.pattern.StatusReply} with the service's reply or with an
+   *     error. Timeouts and unreachable nodes are reported as for {@link #ask}
    */
   public CompletableFuture<StatusReply<byte[]>> call(
       Address node, String service, byte[] content, Duration timeout) {
     return call(node, service, content, timeout, null);
   }
 
-  /** Like the other {@code call}, for a {@link NodeService} that may answer in parts. */
+  /**
+   * Sends a request to a {@link NodeService} of another node that may send its reply in several
+   * parts. The last part completes the returned future.
+   *
+   * @param earlierParts receives each part before the last; null if the service does not reply in
+   *     parts
+   */
   @SuppressWarnings("unchecked") // A service replies with this type.
   public CompletableFuture<StatusReply<byte[]>> call(
       Address node,
@@ -465,34 +514,47 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Sets the receiver of {@link #tell}. It runs on a thread of the transport, and must not block.
+   * Registers the listener for the messages that other nodes send to {@code service} with {@link
+   * #tell}. The listener runs on a thread of the transport, and must not block.
    */
   public void listen(String service, Consumer<byte[]> listener) {
     inboundMessageHandler.listen(service, listener);
   }
 
-  /** Sends a small message, which overtakes requests and replication, and may be lost. */
+  /**
+   * Sends a small one-way message to the listener that another node has registered for {@code
+   * service}. The message may overtake queued requests and replication traffic, and may be lost.
+   */
   public void tell(Address node, String service, byte[] content) {
     nodeTransport.send(
         node, new NodeMessage.ServiceMessage(nodeTransport.self(), service, content), 0);
   }
 
-  /** Whether the node's process with this uid has certainly ended. */
+  /**
+   * Returns true if the node's process with the given uid is known to have exited. A node that has
+   * merely stopped answering does not count as exited.
+   */
   public boolean hasEnded(Address node, long uid) {
     return nodeFailureDetector.hasEnded(node, uid);
   }
 
-  /** Whether a node answers pings, or is this one. */
+  /** Returns true if the given node answers pings, or is this node. */
   public boolean isReachable(Address node) {
     return node.equals(address) || uidOf(node).isPresent();
   }
 
-  /** The uid of a node; empty if the node is not reachable. */
+  /**
+   * Returns the current uid of another node, or empty if that node is not reachable. The uid
+   * changes each time the node starts.
+   */
   public Optional<Long> uidOf(Address node) {
     return nodeFailureDetector.uidOf(node);
   }
 
-  /** Whether the other nodes have had too little time to answer, so their silence means nothing. */
+  /**
+   * Returns true if this node started pinging so recently that the other nodes may not have had
+   * time to answer. In this period, an unreachable node is no evidence of a failure.
+   */
   public boolean hasJustStarted() {
     return nodeFailureDetector.hasJustStarted();
   }
@@ -506,17 +568,23 @@ public final class RaftNode implements Extension {
     nodeFailureDetector.subscribe(listener);
   }
 
-  /** See {@link NodeTransport#isOpenToAnyone}. */
+  /**
+   * Returns true if processes on other machines can connect without a certificate. See {@link
+   * NodeTransport#isOpenToAnyone}.
+   */
   public boolean isOpenToAnyone() {
     return directTransport.isOpenToAnyone();
   }
 
-  /** See {@link NodeTransport#certificateExpiry}. */
+  /**
+   * Returns the time at which this node's TLS certificate expires, if known. This method may block.
+   * See {@link NodeTransport#certificateExpiry}.
+   */
   public Optional<Instant> certificateExpiry() {
     return directTransport.certificateExpiry();
   }
 
-  /** The numbers of messages from other nodes that were dropped or not handled. */
+  /** Returns the counts of messages from other nodes that were dropped or could not be handled. */
   public NodeCounters counters() {
     return dropCounters.counters();
   }

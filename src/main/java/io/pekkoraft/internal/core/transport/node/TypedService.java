@@ -15,12 +15,20 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * One kind of request that each node both answers and sends. Request and reply travel as CBOR, with
- * the logical clock. It is for administration: a write can't afford a timer of its own. A reply of
- * the type {@code byte[]} is bulk data, and travels as it is. Thread-safe.
+ * A request-reply service between nodes, with one request type and one reply type. Each node
+ * creates an instance with the same name, which both answers the requests of other nodes and sends
+ * requests to them. For example, {@code RemovalGuard} uses such a service to ask each node which
+ * sharded entity types it runs.
  *
- * @param <Q> the request
- * @param <R> the reply
+ * <p>Requests and replies are serialized as CBOR, and carry the sender's logical clock (see {@link
+ * ClockedCalls}). If the reply type is {@code byte[]}, the reply is bulk data: it is sent
+ * unencoded, and the logical clock is not exchanged.
+ *
+ * <p>This class is meant for administrative requests. It starts an additional timer for each call,
+ * which would be too expensive for writes. Thread-safe.
+ *
+ * @param <Q> the type of the request
+ * @param <R> the type of the reply
  */
 public final class TypedService<Q, R> {
   private final Optional<ClockedCalls> calls;
@@ -32,11 +40,13 @@ public final class TypedService<Q, R> {
   public record Empty() {}
 
   /**
-   * Begins to answer the other nodes.
+   * Creates the service, and starts answering the requests of other nodes.
    *
-   * @param node empty without a cluster
-   * @param name ends with a version, which changes with the request or the reply
-   * @param handler may throw, but must not block
+   * @param node this node, or empty if the actor system is not part of a cluster. In that case only
+   *     local calls are possible
+   * @param name the name of the service. It ends with a version number, which must change when the
+   *     format of the request or the reply changes
+   * @param handler computes the reply to a request. The handler may throw, but must not block
    */
   public TypedService(
       Optional<RaftNode> node,
@@ -87,11 +97,13 @@ public final class TypedService<Q, R> {
   }
 
   /**
-   * Asks a node, which may be this one. The JDK keeps the timeout, so a thread that waits for the
+   * Sends a request to a node. If the target is this node, the handler is called directly. The
+   * timeout uses a JDK timer instead of Pekko's scheduler, so that a thread that waits for the
    * result does not hang when the actor system terminates.
    *
-   * @param node empty for this node
-   * @return see {@link ExceptionCauses#reasonOf} for the reason of a failure
+   * @param node the target node, or empty for this node
+   * @return the reply. If the future fails, {@link ExceptionCauses#reasonOf} gives a description of
+   *     the failure
    */
   public CompletableFuture<R> call(Optional<Address> node, Q request, Duration timeout) {
     var isLocal = node.isEmpty() || node.equals(calls.map(it -> it.node().address()));

@@ -19,23 +19,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way of this node's messages to another node. Thread-safe.
+ * The route that this node's messages take to one other node: either the direct link, or a detour
+ * through a third node (the relay). {@link RelayingTransport} keeps a route for each node that the
+ * failure detector pings, and the pings and pongs drive these state transitions:
  *
  * <pre>
  *   direct ── unreachable, but a relayed ping is answered ──▶ relayed
  *   relayed ── direct pings are answered again ──▶ draining
- *   draining ── a ping that has followed the relayed requests is answered ──▶ direct
+ *   draining ── a ping sent behind the relayed requests is answered ──▶ direct
  *   relayed, draining ── unreachable ──▶ direct
  * </pre>
  *
- * <p>Requests keep their order. New ones are held back while the route drains, and before any other
- * change the failure detector has ended those in flight.
+ * <p>Requests must keep their order when the route changes. In the draining state, new requests are
+ * therefore queued until a barrier ping has followed the earlier requests through the relay and has
+ * been answered. The other changes of path happen only when the node is unreachable, and by then
+ * the failure detector has already failed the requests in flight. Thread-safe.
  */
 final class NodeRoute {
-  /** The number of pings after which a link counts as broken, or as working again. */
+  /**
+   * The number of consecutive ping intervals after which a silent link counts as broken, or a
+   * direct link that answers counts as working again.
+   */
   static final int PINGS_TO_DECIDE = 3;
 
-  /** A node that restarts or resumes may be relayed briefly, which deserves no warning. */
+  /**
+   * The number of relayed pings after which a warning is logged. The warning is delayed because
+   * messages to a node that restarts or resumes from a pause may be relayed briefly.
+   */
   private static final int PINGS_TO_WARN = 50;
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeRoute.class);
@@ -48,16 +58,28 @@ final class NodeRoute {
   private long relayedPings;
   private boolean hasDirectPong;
 
-  /** The number of consecutive ping intervals with a direct pong. */
+  /**
+   * The number of consecutive ping intervals in which a pong arrived over the direct link, capped
+   * at {@link #PINGS_TO_DECIDE}.
+   */
   private int directPongs;
 
-  /** The first ping that has followed the relayed requests; null unless the route drains. */
+  /**
+   * The first ping that was sent through the relay behind the last relayed request, or null if the
+   * route is not draining. A pong for this ping or a later ping shows that no relayed request is
+   * still in transit.
+   */
   private @Nullable Ping barrier;
 
-  /** Sends the requests that were held back. Their number is limited like that of all requests. */
+  /**
+   * The requests that were queued while the route was draining, as tasks that send them over the
+   * direct link. The queue is bounded by the node's general limit on requests in flight.
+   */
   private final Deque<Runnable> held = new ArrayDeque<>();
 
-  // Requests are sent outside the lock, because one that fails at once runs its callbacks.
+  // Counts the requests that are being passed to the transport, so that the barrier ping cannot get
+  // ahead of them. Requests are sent outside the lock, because a request that fails immediately
+  // runs its callbacks on the sending thread.
   private final AtomicInteger requestsBeingSent = new AtomicInteger();
   private final AtomicBoolean isReleasing = new AtomicBoolean();
 
@@ -74,7 +96,10 @@ final class NodeRoute {
     return relay == null;
   }
 
-  /** Whether messages take the direct link, although the last ping on it has no pong. */
+  /**
+   * Returns true if the route is direct, although no pong has arrived over the direct link in the
+   * current or the previous ping interval.
+   */
   synchronized boolean isDirectButSilent() {
     return isDirect() && !hasDirectPong && directPongs == 0;
   }
@@ -115,9 +140,12 @@ final class NodeRoute {
   }
 
   /**
-   * Sends a ping directly, and also over the relay or over the next candidate.
+   * Sends a ping over the direct link. If the route is broken, the ping is also sent through the
+   * next candidate for a relay. Otherwise it is also sent through the current relay, if there is a
+   * relay.
    *
-   * @param candidates the nodes that this node reaches directly
+   * @param candidates supplies the possible relays, which are the nodes that this node reaches
+   *     directly
    */
   void ping(Ping ping, boolean isReachable, Supplier<List<Address>> candidates) {
     var isBroken = countPing(isReachable);
@@ -132,7 +160,8 @@ final class NodeRoute {
 
   private synchronized boolean countPing(boolean isReachable) {
     directPongs = hasDirectPong ? Math.min(directPongs + 1, PINGS_TO_DECIDE) : 0;
-    // A node that is shutting down is unreachable although it answers.
+    // A direct pong also resets the count, because the failure detector reports a node that is
+    // shutting down as unreachable even though the link works.
     unreachablePings = isReachable || isDirect() && hasDirectPong ? 0 : unreachablePings + 1;
     hasDirectPong = false;
     return unreachablePings >= PINGS_TO_DECIDE;
@@ -162,7 +191,9 @@ final class NodeRoute {
   }
 
   /**
-   * Returns whether the pong has come the way that messages take, so that it proves reachability.
+   * Records a pong that arrived over the direct link. Returns true if the route is direct. A pong
+   * proves that the node is reachable only if it arrives over the path that messages currently
+   * take.
    */
   synchronized boolean onDirectPong() {
     hasDirectPong = true;
@@ -172,7 +203,12 @@ final class NodeRoute {
     return isDirect();
   }
 
-  /** Returns the same as {@link #onDirectPong}. */
+  /**
+   * Records a pong that arrived through the node {@code via}. If the direct link is broken and
+   * there is no relay yet, that node becomes the relay. If the pong answers the barrier ping, the
+   * route becomes direct again. Returns true if the pong came through the route's relay, and
+   * therefore proves that the node is reachable.
+   */
   boolean onRelayedPong(Address via, Pong pong) {
     var isOnRoute = offerRelay(via);
     if (isOnRoute && hasDrained(pong)) {
@@ -207,7 +243,10 @@ final class NodeRoute {
     }
   }
 
-  /** The next request that was held back. If there is none, the route becomes direct. */
+  /**
+   * Removes and returns the next request that was queued during draining. If the queue is empty,
+   * this method switches the route to the direct link and returns null.
+   */
   private synchronized @Nullable Runnable releaseNext() {
     if (held.isEmpty()) {
       barrier = null;

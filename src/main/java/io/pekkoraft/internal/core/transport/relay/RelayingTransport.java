@@ -11,26 +11,38 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.Address;
 
 /**
- * Adds relaying to a transport. The failure detector's pings drive it: each node that is pinged has
- * a {@link NodeRoute}. Only such nodes relay for this node, or have their messages relayed. A pong
- * returns the way that its ping came, so a link that works in one direction counts as broken at
- * both ends.
+ * A transport that wraps another transport and routes messages around broken links. For example, if
+ * node A cannot reach node B but both can reach node C, then C relays the messages between A and B.
+ * The Raft groups on A and B continue to work as if the link were intact.
+ *
+ * <p>The failure detector's pings drive the routing. Each node that this node pings has a {@link
+ * NodeRoute}, which selects the direct link or a relay. Only nodes with a route are used as relays,
+ * and this node relays messages only between such nodes.
+ *
+ * <p>A pong returns over the path on which its ping arrived. A link that works in only one
+ * direction therefore counts as broken on both nodes.
  */
 public final class RelayingTransport implements NodeTransport {
   private final NodeTransport direct;
   private final Liveness liveness;
 
-  /** The routes by the addresses of their nodes. */
+  /** The route to each pinged node, keyed by the node's address string. */
   private final Map<String, NodeRoute> routes = new ConcurrentHashMap<>();
 
-  /** The failure detector. */
+  /** The operations that this transport needs from the node's failure detector. */
   public interface Liveness {
     boolean isReachable(Address node);
 
-    /** Records a ping that this transport answers itself. */
+    /**
+     * Records a relayed ping, which this transport answers itself instead of passing it to the
+     * failure detector.
+     */
     void recordPing(Address from);
 
-    /** Begins to ping the node with this address, if it is allowed to send requests. */
+    /**
+     * Starts pinging the node with the given address, if that node is an allowed client (a node
+     * that may send requests even if it runs no Raft peers).
+     */
     void admitClient(String address);
   }
 
@@ -147,8 +159,10 @@ public final class RelayingTransport implements NodeTransport {
     }
 
     /**
-     * The pong invites requests, so it is withheld while this node would lose their replies on a
-     * link that it has not given up yet.
+     * Answers a relayed ping through the same relay. The pong is withheld while this node's own
+     * route to the sender is still direct and counts as reachable, but has gone silent. The pong
+     * would cause the sender to send requests, and this node's replies would be lost on the direct
+     * link.
      */
     private void answer(Ping ping, NodeRoute origin, Address relay) {
       liveness.recordPing(origin.node());
@@ -166,7 +180,11 @@ public final class RelayingTransport implements NodeTransport {
       }
     }
 
-    /** If the node answers over a relay, a firewall has refused the connection. */
+    /**
+     * Reports that a node's process has exited, unless messages to that node are being relayed. A
+     * node that answers through a relay is still running, so the refused connection must have been
+     * caused by a firewall.
+     */
     @Override
     public void processEnded(Address node) {
       if (nextHop(node).equals(node)) {

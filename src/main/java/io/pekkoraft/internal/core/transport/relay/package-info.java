@@ -1,7 +1,7 @@
 /**
- * Sends the messages between two nodes over a third one while their direct link is broken, so that
- * the layers above see no partial partition (Alfatafta et al., Toward a Generic Fault Tolerance
- * Technique for Partial Network Partitioning, OSDI 2020). Depends only on the package above, and
- * has neither threads nor clocks.
+ * Relays the messages between two nodes through a third node while their direct link is broken, so
+ * that the higher layers do not see a partial network partition (Alfatafta et al., Toward a Generic
+ * Fault Tolerance Technique for Partial Network Partitioning, OSDI 2020). This package depends only
+ * on its parent package, and uses neither threads nor clocks.
  */
 package io.pekkoraft.internal.core.transport.relay;

@@ -52,9 +52,16 @@ import org.apache.pekko.serialization.Serialization;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes client requests and replies as a type name followed by CBOR. The type name does not
- * depend on the class name. Commands and results of the application are written with Pekko
- * Serialization. Thread-safe.
+ * Serializes the client requests and the replies that are sent between nodes. {@link
+ * OutboundRequests} and {@link InboundRequests} use this format.
+ *
+ * <p>A message consists of a type name followed by CBOR. The type name is independent of the Java
+ * class name. The application's commands, queries and results inside a message are written with
+ * Pekko Serialization.
+ *
+ * <p>Two kinds of reply are not encoded, and have a single marker byte instead of a type name: bulk
+ * data, such as a piece of a file, and the earlier parts of a reply that a {@link NodeService}
+ * sends in several parts. Thread-safe.
  */
 public final class ClientMessageFormat {
   private static final String POLL = "poll-notifications";
@@ -102,13 +109,13 @@ public final class ClientMessageFormat {
     this.serialization = serialization;
   }
 
-  /** The result of a state machine. */
+  /** The wire form of a result that the application's state machine has returned. */
   record Result(
       @JsonSerialize(using = ClientMessageCbor.ApplicationObjectSerializer.class)
           @JsonDeserialize(using = ClientMessageCbor.ResultDeserializer.class)
           Object value) {}
 
-  /** The result of a state machine, with its log index. */
+  /** The wire form of a state machine's result together with its log index. */
   record ResultWithIndex(
       @JsonSerialize(using = ClientMessageCbor.ApplicationObjectSerializer.class)
           @JsonDeserialize(using = ClientMessageCbor.ResultDeserializer.class)
@@ -118,21 +125,28 @@ public final class ClientMessageFormat {
   // Requests.
 
   /**
-   * @throws IllegalArgumentException when the request can't be serialized
+   * Serializes a request.
+   *
+   * @throws IllegalArgumentException if the request cannot be serialized
    */
   public byte[] write(ClientMessage request) {
     return writeWithTypeName(typeNameOf(REQUEST_TYPES, request), request);
   }
 
   /**
-   * @throws IOException when the request can't be read, for example because the command's class is
-   *     unknown on this node
+   * Deserializes a request, and sets {@code replyTo} as the actor to reply to.
+   *
+   * @throws IOException if the request cannot be deserialized, for example because the command's
+   *     class is unknown on this node
    */
   ClientMessage readRequest(byte[] bytes, ActorRef<Object> replyTo) throws IOException {
     return (ClientMessage) read(bytes, REQUEST_TYPES, replyTo);
   }
 
-  /** Whether the request is a subscriber's poll, without deserializing it. */
+  /**
+   * Returns true if the serialized request is a subscriber's poll for notifications. Only the type
+   * name is read.
+   */
   static boolean isPoll(byte[] request) {
     try {
       return request.length > 0
@@ -145,7 +159,10 @@ public final class ClientMessageFormat {
 
   // Replies.
 
-  /** The class of the command or query in a request; null for any other request. */
+  /**
+   * Returns the class of the application's command or query in a request, or null if the request
+   * contains neither.
+   */
   static @Nullable Class<?> applicationTypeOf(ClientMessage request) {
     if (request instanceof Propose<?> propose) {
       return propose.command().getClass();
@@ -155,7 +172,10 @@ public final class ClientMessageFormat {
     return request instanceof ClientMessage.ReadRequest<?> read ? read.query().getClass() : null;
   }
 
-  /** The error that replaces a reply whose result can't be serialized, or is too large. */
+  /**
+   * Returns the error that is sent instead of a reply whose result cannot be serialized or is too
+   * large.
+   */
   static ResultLost resultLost(Object reply, RuntimeException cause) {
     var value =
         reply instanceof StatusReply<?> status && status.isSuccess() ? status.getValue() : reply;
@@ -167,16 +187,23 @@ public final class ClientMessageFormat {
             + cause.getMessage());
   }
 
-  /** Like {@link #writeReply(Object, Class)}, for a reply that needs no declared type. */
+  /**
+   * Serializes a reply like {@link #writeReply(Object, Class)}, for the case that no command or
+   * query class is needed to determine the type of the result.
+   */
   public byte[] writeReply(Object reply) {
     return writeReply(reply, null);
   }
 
   /**
-   * @param requestType see {@link #applicationTypeOf}; it declares the type of a result
+   * Serializes a reply.
+   *
+   * @param requestType the class of the command or query (see {@link #applicationTypeOf}), which
+   *     declares the type of its result; null if the request has no such class
    * @param reply a {@link StatusReply}, an {@link Explanation} or a {@link RaftStatus}. A result of
-   *     {@link Bytes} is bulk data, which is not encoded, and is read as an array
-   * @throws IllegalArgumentException when the result can't be serialized
+   *     type {@link Bytes} is treated as bulk data: it is written without encoding, and the
+   *     receiver reads it as a byte array
+   * @throws IllegalArgumentException if the result cannot be serialized
    */
   byte[] writeReply(Object reply, @Nullable Class<?> requestType) {
     if (!(reply instanceof StatusReply<?> status)) {
@@ -212,8 +239,8 @@ public final class ClientMessageFormat {
   }
 
   /**
-   * Whether the reply carries the result of a state machine. If so, the request was executed, even
-   * if the result can't be deserialized.
+   * Returns true if the serialized reply carries the result of a state machine. In that case the
+   * request was executed, even if the result cannot be deserialized.
    */
   boolean isResult(byte[] reply) {
     try {
@@ -224,10 +251,10 @@ public final class ClientMessageFormat {
   }
 
   /**
-   * Deserializes a reply into the object that the peer sent.
+   * Deserializes a reply into the object that the peer or service sent.
    *
-   * @throws IOException when the reply can't be read, for example because the result's class is
-   *     unknown on this node
+   * @throws IOException if the reply cannot be deserialized, for example because the result's class
+   *     is unknown on this node
    */
   Object readReply(byte[] bytes) throws IOException {
     if (bytes.length > 0 && bytes[0] == NodeMessage.Reply.BULK) {
@@ -246,7 +273,8 @@ public final class ClientMessageFormat {
     return StatusReply.success(reply);
   }
 
-  // An earlier part of a service's reply has an empty name, and its content as it is.
+  // If a service replies in several parts, each part before the last is written as a zero byte (an
+  // empty type name) followed by the unencoded content.
 
   static byte[] writePart(byte[] content) {
     return ByteBuffer.allocate(1 + content.length).put((byte) 0).put(content).array();
@@ -331,17 +359,27 @@ public final class ClientMessageFormat {
   }
 
   /**
-   * Jackson serializers for client requests and replies. A request's {@code replyTo} is not
-   * written; the receiving node supplies a local actor instead.
+   * The Jackson serializers for client requests and replies. The {@code replyTo} actor of a request
+   * is not sent; the receiving node substitutes a local actor.
    */
   static final class ClientMessageCbor {
-    /** The Jackson attribute with the actor that gets the reply. */
+    /**
+     * The name of the Jackson attribute that holds the local actor to use as the {@code replyTo} of
+     * a deserialized request.
+     */
     static final String REPLY_TO = "replyTo";
 
-    /** The Jackson attribute with the codec for the application's objects. */
+    /**
+     * The name of the Jackson attribute that holds the codec for the application's commands,
+     * queries and results.
+     */
     static final String CODEC = "codec";
 
-    /** The Jackson attribute with the class that declares the type of a result, if there is one. */
+    /**
+     * The name of the Jackson attribute that holds the class of the command or query whose result
+     * is being serialized. That class declares the type of the result. The attribute is null for
+     * other messages.
+     */
     static final String REQUEST_TYPE = "requestType";
 
     private ClientMessageCbor() {}
@@ -350,14 +388,16 @@ public final class ClientMessageFormat {
       var module = new SimpleModule();
       module.addSerializer(ActorRef.class, new ReplyToSerializer());
       module.addDeserializer(ActorRef.class, new ReplyToDeserializer());
-      // By type, because Jackson 2.14 does not apply a mix-in's method to a record's constructor.
+      // Register these deserializers by type instead of through mix-ins, because Jackson 2.14 does
+      // not apply the annotations of a mix-in's method to a record's constructor.
       module.addDeserializer(Command.class, new ApplicationObjectDeserializer<>());
       module.addDeserializer(Query.class, new ApplicationObjectDeserializer<>());
       module.addKeyDeserializer(PeerId.class, new PeerIdKeyDeserializer());
       var mapper =
           RaftCbor.recordMapper()
               .registerModule(module)
-              // A newer node may report a kind of problem that this one lacks.
+              // Tolerate unknown enum values, because a node with a newer version may report a kind
+              // of problem that this version does not define.
               .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE)
               .addMixIn(ReadConsistency.class, WithTypeProperty.class)
               .addMixIn(Propose.class, WithCommand.class)
@@ -371,8 +411,8 @@ public final class ClientMessageFormat {
     }
 
     /**
-     * The subtypes of a sealed type by their simple class names. The names are part of the wire
-     * format, so the classes must not be renamed.
+     * Returns the subtypes of a sealed type, keyed by their simple class names. The names are part
+     * of the wire format, so the classes must not be renamed.
      */
     private static Map<String, Class<?>> subtypesByName(Class<?> sealed) {
       var types = new LinkedHashMap<String, Class<?>>();

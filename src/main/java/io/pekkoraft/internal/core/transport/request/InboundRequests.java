@@ -43,8 +43,13 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes requests of other nodes to this node's peers and services, and returns the replies.
- * Thread-safe.
+ * The receiving side of requests between nodes. This class passes the requests of other nodes to
+ * this node's peers (Raft group members) and {@link NodeService}s, and sends the replies back.
+ * {@link OutboundRequests} is the sending side.
+ *
+ * <p>The transport may deliver a message twice, so requests are deduplicated before they are
+ * executed. The number of requests in flight is limited, and a request beyond the limit is rejected
+ * with {@link Overloaded}. Thread-safe.
  */
 public final class InboundRequests {
   private static final Duration RESEND_DELAY = Duration.ofMillis(50);
@@ -56,8 +61,8 @@ public final class InboundRequests {
   static final int MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 
   /**
-   * The maximum number of nodes whose requests are deduplicated. The state for each node takes up
-   * to 16 KiB of memory.
+   * The maximum number of nodes whose requests are deduplicated. Beyond this number, the state of
+   * the least recently active node is evicted. The state of each node uses up to 16 KiB of memory.
    */
   static final int MAX_NODES = 1000;
 
@@ -68,12 +73,16 @@ public final class InboundRequests {
   private final DropCounters dropCounters;
   private final AtomicInteger inFlight = new AtomicInteger();
 
-  /** Counted apart, so that waiting subscribers neither keep commands out nor delay a shutdown. */
+  /**
+   * The number of subscribers' polls for notifications that are in flight. A poll may wait a long
+   * time for a notification, so polls are counted separately from other requests. Otherwise they
+   * could use up the limit for commands, or delay a shutdown.
+   */
   private final AtomicInteger pollsInFlight = new AtomicInteger();
 
   private final AtomicLong unsentBytes = new AtomicLong();
 
-  /** The deduplicator of each node, the least recently used first. */
+  /** The deduplicator of each requesting node, ordered from least to most recently used. */
   private final Map<Address, RequestDeduplicator> deduplicators =
       new LinkedHashMap<>(16, 0.75f, true);
 
@@ -101,7 +110,10 @@ public final class InboundRequests {
     services.put(name, service);
   }
 
-  /** Whether the message is a request to a service that unknown nodes may call. */
+  /**
+   * Returns true if the message is a request to a service that may be called by nodes whose address
+   * this node does not know.
+   */
   public boolean acceptsNewcomer(NodeMessage message) {
     return message instanceof ServiceRequest request
         && Optional.ofNullable(services.get(request.service()))
@@ -185,8 +197,8 @@ public final class InboundRequests {
   }
 
   /**
-   * The error to reply with. A request that could not be deserialized has certainly had no effect.
-   * After any other failure the outcome is unknown.
+   * Returns the error with which to answer a failed request. A request that could not be
+   * deserialized has certainly had no effect. After any other failure, the outcome is unknown.
    */
   private RaftException exceptionFor(Throwable cause) {
     return cause instanceof UnreadableRequestException
@@ -198,7 +210,12 @@ public final class InboundRequests {
   }
 
   /**
+   * Deserializes a client request and passes it to the local peer to which it is addressed. The
+   * request is rejected if the local group is a different group with the same name, or if the
+   * requester has deleted the group.
+   *
    * @param onRequestType receives the class of the command or query before this method returns
+   * @return the future reply, or empty if the peer does not run on this node
    */
   private Optional<? extends CompletionStage<?>> askPeer(
       ClientRequest clientRequest, Consumer<@Nullable Class<?>> onRequestType) {
@@ -224,7 +241,11 @@ public final class InboundRequests {
     return !requested.equals(GroupId.NONE) && !own.equals(GroupId.NONE) && !requested.equals(own);
   }
 
-  /** The requester treats this error like the refusal of a follower, and asks the next peer. */
+  /**
+   * Returns the error for a request that has reached a different group with the same name. The
+   * error is a {@link NotLeader}, so that the requester tries the next peer, as it does when a
+   * follower rejects a request.
+   */
   private StatusReply<?> otherGroupError(ClientRequest request, GroupId ownId) {
     return StatusReply.error(
         new NotLeader(
@@ -366,13 +387,13 @@ public final class InboundRequests {
   }
 
   /**
-   * Recognizes duplicates of one node's requests. A request is identified by its number and by the
-   * node's uid, which changes with each restart.
+   * Detects duplicates among the requests from one node. A request is identified by its number and
+   * by the node's uid, which changes with each restart.
    *
-   * <p>A request from before a restart may arrive after newer ones, and uids do not tell which
-   * start is the later one. So a sliding window of request numbers is kept for each of the last two
-   * uids. Earlier uids are retired: their requests count as duplicates, because the processes that
-   * sent them have ended.
+   * <p>A request from before a restart may arrive after newer requests, and two uids do not show
+   * which start was the later one. A sliding window of request numbers is therefore kept for each
+   * of the two most recently seen uids. Earlier uids are retired: their requests count as
+   * duplicates, because the processes that sent them have exited.
    */
   static final class RequestDeduplicator {
     static final int WINDOW = 1 << 16;
@@ -387,7 +408,10 @@ public final class InboundRequests {
 
     private final Deque<Long> retiredUids = new ArrayDeque<>();
 
-    /** Records a request and returns whether it has not arrived before. */
+    /**
+     * Records a request, and returns true if it is new. Returns false if the request has arrived
+     * before, or is too old to be checked.
+     */
     boolean recordIfNew(RequestId id) {
       var uid = id.requesterUid();
       if (!windows.containsKey(uid)) {
@@ -412,8 +436,8 @@ public final class InboundRequests {
     }
 
     /**
-     * The request numbers that have arrived from one uid. Requests arrive nearly in order, so the
-     * last {@link #WINDOW} numbers are remembered and older ones count as duplicates.
+     * The request numbers that have arrived with one uid. Requests arrive nearly in order, so only
+     * the last {@link #WINDOW} numbers are tracked, and any older number counts as a duplicate.
      */
     private static final class Window {
       private final BitSet recent = new BitSet(WINDOW);

@@ -19,33 +19,47 @@ import org.apache.pekko.serialization.Serialization;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request to a peer in this actor system, whose query and result are serialized as if the peer
- * ran on another node.
+ * Handles one request to a peer (Raft group member) in this actor system, and copies the request's
+ * query and result by serializing and deserializing them, as if the peer ran on another node.
  *
- * <p>Otherwise a result without a serializer would pass all tests in one JVM, and would work in
- * production until another node becomes the leader. The caller's threads do this work, not the
- * peer's. A command needs no copy here, because the leader serializes it for the log. Values that
- * are known to arrive unchanged are not copied either, such as the results of the journal.
+ * <p>Without this copy, a result that has no serializer would pass all tests in a single JVM, and
+ * would work in production only until another node became the leader. The copying runs on the
+ * caller's threads, not on the peer's thread.
+ *
+ * <p>A command is not copied here, because the leader serializes it for the log anyway. Values that
+ * are known to survive serialization unchanged, such as the results of the library's own journal,
+ * are not copied either.
  */
 public final class LocalExchange {
-  /** A string up to this length is far below the smallest limit on messages between nodes. */
+  /**
+   * The maximum length of a string result that is returned without a copy or a size check. Such a
+   * string is far below the smallest possible size limit for messages between nodes.
+   */
   private static final int MAX_UNCHECKED_STRING_LENGTH = 1024;
 
   private final Serialization serialization;
   private final long maxBytes;
 
-  /** The class of the command or query; null if the request has no result of a state machine. */
+  /**
+   * The class of the request's command or query, or null if the request contains neither and
+   * therefore has no state machine result to copy.
+   */
   private @Nullable Class<?> requestType;
 
   /**
-   * @param maxBytes the size of the largest value that can be sent between nodes
+   * Creates the exchange for one request.
+   *
+   * @param maxBytes the maximum serialized size of a value that can be sent between nodes
    */
   public LocalExchange(Serialization serialization, long maxBytes) {
     this.serialization = serialization;
     this.maxBytes = maxBytes;
   }
 
-  /** Sends the request with a copy of its query, or rejects it if the query can't be copied. */
+  /**
+   * Passes a request to {@code peer}. If the request is a read, its query is replaced by a copy. If
+   * the query cannot be serialized or is too large, the request is answered with an error instead.
+   */
   public void send(ClientMessage request, Consumer<ClientMessage> peer) {
     requestType = ClientMessageFormat.applicationTypeOf(request);
     if (!(request instanceof ReadRequest<?> read)) {
@@ -95,7 +109,10 @@ public final class LocalExchange {
     }
   }
 
-  /** Returns the reply with a copy of its result, or {@link ResultLost} if there can be none. */
+  /**
+   * Returns the reply with its result replaced by a copy. If the result cannot be serialized or is
+   * too large, this method returns a {@link ResultLost} error instead.
+   */
   @SuppressWarnings("unchecked") // A StatusReply is replaced by another.
   public <R> @Nullable R copyOfReply(@Nullable R reply) {
     if (requestType == null || !(reply instanceof StatusReply<?> status) || status.isError()) {

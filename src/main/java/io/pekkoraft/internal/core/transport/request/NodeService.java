@@ -6,36 +6,47 @@ import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Handles requests from other nodes that are addressed to a service name instead of a peer, such as
- * those to the event store.
+ * A handler for requests from other nodes that are addressed to a service name instead of a Raft
+ * peer. For example, the event store receives its requests this way. A service is registered with
+ * {@code RaftNode.serve} and called with {@code RaftNode.call}, and defines its own format for
+ * requests and replies.
  */
 public interface NodeService {
   /**
-   * Handles a request. Runs on a thread of the transport, and must not block.
+   * Handles a request. This method runs on a thread of the transport, and must not block.
    *
    * @param content the request, in the format of the service
    * @param timeout how long the requester waits for the reply
-   * @return a future reply in the format of the service, or with a {@link
-   *     io.pekkoraft.RaftException} that describes the failure
+   * @return a stage that completes with the reply in the format of the service, or with an error
+   *     status whose {@link io.pekkoraft.RaftException} describes the failure
    */
   CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout);
 
   /**
-   * For a service that answers in parts, of which the result is the last.
+   * Handles a request whose reply may be sent in several parts. The returned stage provides the
+   * last part. The default implementation sends no earlier parts.
    *
-   * @param earlierParts sends a part, which may be lost or repeated. Thread-safe
+   * @param earlierParts a thread-safe callback that sends one of the earlier parts to the
+   *     requester. Such a part may be lost or duplicated
    */
   default CompletionStage<StatusReply<byte[]>> call(
       byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
     return call(content, timeout);
   }
 
-  /** Whether the replies are bulk data, which other replies may overtake. It has no parts then. */
+  /**
+   * Returns true if the replies of this service are bulk data, such as pieces of files. Bulk
+   * replies are queued separately, so other replies may overtake them. A bulk service must not
+   * reply in parts.
+   */
   default boolean isBulk() {
     return false;
   }
 
-  /** Whether nodes with unknown addresses may call this service, which then checks them itself. */
+  /**
+   * Returns true if nodes whose address this node does not know may call this service. Such a
+   * service is responsible for checking its callers.
+   */
   default boolean acceptsNewcomers() {
     return false;
   }

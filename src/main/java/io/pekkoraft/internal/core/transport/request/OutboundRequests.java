@@ -32,8 +32,14 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to other nodes, and completes their futures with a reply or an error. Limits the
- * number of requests in flight. Thread-safe.
+ * The sending side of requests between nodes. This class sends requests to the peers (Raft group
+ * members) and services of other nodes, tracks them while they are in flight, and completes their
+ * futures with a reply or an error. {@link InboundRequests} is the receiving side.
+ *
+ * <p>The type of an error shows whether the request may have taken effect. For example, a request
+ * that could not be sent fails with {@link NotLeader} or {@link Overloaded} and is safe to retry. A
+ * request to a node that then becomes unreachable fails with {@link OutcomeUnknown}. The number of
+ * requests in flight is limited. Thread-safe.
  */
 public final class OutboundRequests {
   private final Scheduler scheduler;
@@ -44,10 +50,11 @@ public final class OutboundRequests {
   private final ConcurrentMap<Long, SentRequest> inFlight = new ConcurrentHashMap<>();
 
   /**
-   * A request in flight.
+   * A request that has been sent and is waiting for its reply.
    *
    * @param expectsStatus whether the requester expects a {@link StatusReply}
-   * @param earlierParts null unless the reply may come in parts
+   * @param earlierParts receives each part of the reply before the last; null unless the reply may
+   *     arrive in parts
    */
   private record SentRequest(
       Address node,
@@ -108,10 +115,12 @@ public final class OutboundRequests {
   /**
    * Sends a client request to a peer on another node.
    *
-   * @param groupId see {@link ClientRequest}
-   * @param deletedGroupId see {@link ClientRequest}
-   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
-   *     in time
+   * @param groupId the id that the receiving group must have, or {@code GroupId.NONE} to accept any
+   *     id; see {@link ClientRequest}
+   * @param deletedGroupId the id of a group that must not answer, because this node has deleted
+   *     that group
+   * @return the reply or an error status. The future fails with a {@link TimeoutException} if no
+   *     reply arrives in time
    */
   public CompletableFuture<Object> ask(
       Address node,
@@ -149,9 +158,10 @@ public final class OutboundRequests {
   /**
    * Sends a request to a {@link NodeService} of another node.
    *
-   * @param earlierParts gets the parts before the last; null unless the service answers in parts
-   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
-   *     in time
+   * @param earlierParts receives each part of the reply before the last; null unless the service
+   *     replies in parts
+   * @return the reply or an error status. The future fails with a {@link TimeoutException} if no
+   *     reply arrives in time
    */
   public CompletableFuture<Object> call(
       Address node,
@@ -182,7 +192,8 @@ public final class OutboundRequests {
     }
     var number = latestRequestNumber.incrementAndGet();
     var nodeRequest = requestWithId.apply(new RequestId(nodeTransport.uid(), number));
-    // Registered before the timer starts, so that the timeout finds the request.
+    // Register the request before starting the timer, so that the timeout handler finds the
+    // request.
     inFlight.put(number, request);
     var timer =
         scheduler.scheduleOnce(
@@ -211,7 +222,10 @@ public final class OutboundRequests {
     return nodeTransport.errorIfTooLarge(content.length);
   }
 
-  /** Fails a request that was not sent. */
+  /**
+   * Fails a request that the transport dropped before it left this node, because the send queue was
+   * full or there was no connection.
+   */
   public void onRequestNotSent(NodeRequest nodeRequest) {
     var request = inFlight.remove(nodeRequest.id().number());
     if (request != null) {
@@ -242,10 +256,11 @@ public final class OutboundRequests {
   }
 
   /**
-   * Completes the request that a reply answers.
+   * Completes the request that a reply answers. If the reply is only an earlier part of a reply in
+   * several parts, the part is passed to the requester and the request stays in flight.
    *
-   * @param onMalformed called when the reply to a request in flight can't be read
-   * @return whether the request was in flight
+   * @param onMalformed called if the reply to a request in flight cannot be deserialized
+   * @return true if the request was in flight
    */
   public boolean onReply(Address node, Reply reply, Consumer<Exception> onMalformed) {
     if (reply.id().requesterUid() != nodeTransport.uid()) {
@@ -280,8 +295,9 @@ public final class OutboundRequests {
   }
 
   /**
-   * A reply with a result shows that the request was executed, even if the result can't be read.
-   * After any other unreadable reply the outcome is unknown.
+   * Returns the error for a reply that cannot be deserialized. If the reply's type name shows that
+   * it carries a result, the request was executed and only its result is lost. Otherwise the
+   * outcome is unknown.
    */
   private RaftException errorForUnreadableReply(Address node, Reply reply, Exception cause) {
     var message = "The reply of " + node + " can't be deserialized: " + cause;

@@ -15,11 +15,12 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The form in which a {@link RaftException} is sent to another node. The cause of the exception is
- * not sent.
+ * The form in which a {@link RaftException} is sent to another node as the reply to a request. The
+ * cause of the exception is not sent.
  *
  * @param leader the leader that a {@link NotLeader} names; otherwise empty
- * @param reason the name of the {@code Reason} constant, for a type that has one; otherwise empty
+ * @param reason the name of the exception's {@code Reason} constant, or empty if the exception type
+ *     has no such enum
  */
 public record SerializedRaftException(
     Type type, String message, Optional<PeerId> leader, Optional<String> reason) {
@@ -42,8 +43,8 @@ public record SerializedRaftException(
   }
 
   /**
-   * Converts an exception. An exception that is not a {@link RaftException} gets the type {@code
-   * OUTCOME_UNKNOWN}.
+   * Converts an exception to its serialized form. An exception that is not a {@link RaftException}
+   * is given the type {@code OUTCOME_UNKNOWN}.
    */
   public static SerializedRaftException of(Throwable failure) {
     var type =
@@ -70,8 +71,8 @@ public record SerializedRaftException(
   }
 
   /**
-   * Recreates the exception. A refusal whose reason this version does not know becomes an {@link
-   * OutcomeUnknown}.
+   * Recreates the exception. If its {@code Reason} constant is not defined in this version of the
+   * library, the result is an {@link OutcomeUnknown}.
    */
   public RaftException asException() {
     return switch (type) {

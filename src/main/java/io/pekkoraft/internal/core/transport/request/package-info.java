@@ -1,2 +1,6 @@
-/** Carries client requests to other nodes, and their replies back (thesis §6.2). */
+/**
+ * Carries requests to the Raft peers and services of other nodes, and carries their replies back
+ * (thesis §6.2). {@code OutboundRequests} is the sending side, and {@code InboundRequests} is the
+ * receiving side.
+ */
 package io.pekkoraft.internal.core.transport.request;

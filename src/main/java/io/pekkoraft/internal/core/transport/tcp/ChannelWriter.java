@@ -10,8 +10,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Moves frames from a {@link SendQueue} to its channel, only as fast as the channel sends them,
- * because an urgent frame can't overtake what the channel has taken. Thread-safe.
+ * Moves the frames of one outbound connection from its {@link SendQueue} to its Netty channel.
+ *
+ * <p>Frames are moved only while the channel is writable, so that any backlog stays in the queue.
+ * An urgent frame, such as a heartbeat, can overtake frames in the queue, but cannot overtake
+ * frames that have already been written to the channel. Thread-safe.
  */
 final class ChannelWriter extends ChannelInboundHandlerAdapter {
   private final Channel channel;
@@ -55,7 +58,8 @@ final class ChannelWriter extends ChannelInboundHandlerAdapter {
   }
 
   private void flush() {
-    // Reset before the queue is drained, so that a frame added later schedules another flush.
+    // Reset the flag before draining the queue, so that a frame added later schedules another
+    // flush.
     isFlushScheduled.set(false);
     while (channel.isWritable()) {
       var frame = queue.poll();
@@ -71,8 +75,9 @@ final class ChannelWriter extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Makes the operating system drop the unsent bytes at the close, or they would compete with the
-   * next connection.
+   * Drops the queued frames, and makes the operating system discard its unsent bytes when the
+   * channel is closed. Otherwise the old bytes would compete for bandwidth with the next
+   * connection.
    */
   void discardUnsent() {
     queue.close();

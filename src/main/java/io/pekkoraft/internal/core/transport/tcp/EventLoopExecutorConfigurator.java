@@ -18,9 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the actors of a dispatcher on the {@link EventLoops}. An actor and its children on the same
- * dispatcher run on one thread, so that messages between a peer and its store do not wake another
- * thread.
+ * A Pekko executor that runs the actors of a dispatcher on the {@link EventLoops}, the Netty
+ * threads that also serve the connections between nodes. The dispatcher of the Raft peers uses this
+ * executor to avoid handing messages from one thread to another.
+ *
+ * <p>An actor and its children on the same dispatcher run on the same thread, so that messages
+ * between a peer and its log store do not wake another thread. An actor that blocks delays
+ * everything else on its thread, so the executor logs a warning about slow actors.
  */
 public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigurator {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoopExecutorConfigurator.class);
@@ -32,7 +36,10 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
 
   private final DispatcherPrerequisites prerequisites;
 
-  /** Called by Pekko, which finds the class name in the configuration of the dispatcher. */
+  /**
+   * Creates the configurator. Pekko calls this constructor through reflection when a dispatcher's
+   * configuration names this class as its executor.
+   */
   public EventLoopExecutorConfigurator(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     OptionalDependency.NETTY.requireFor("The event loops of pekko-raft.dispatcher");
@@ -51,9 +58,10 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     private final AtomicBoolean isShutdown = new AtomicBoolean();
 
     /**
-     * The time of the last warning, by {@link System#nanoTime}. It starts as the time at which this
-     * executor was created, which suppresses warnings in the first minute. Actors are slow then,
-     * because the JVM is still loading their classes.
+     * The time of the last warning about a slow actor, according to {@link System#nanoTime}. The
+     * initial value is the time at which this executor was created, which suppresses warnings in
+     * the first minute. Actors are slow during that time because the JVM is still loading their
+     * classes.
      */
     private final AtomicLong lastWarningNanos = new AtomicLong(System.nanoTime());
 

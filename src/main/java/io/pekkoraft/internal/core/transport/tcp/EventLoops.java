@@ -9,18 +9,26 @@ import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.ActorSystem;
 
 /**
- * The threads that read and write the connections of an actor system. If the dispatcher of the
- * peers uses {@link EventLoopExecutorConfigurator}, these threads also run the peers. The threads
- * are reference-counted: they end when each {@link #acquire} has been followed by a {@link
- * #release}.
+ * The Netty event loop threads that read and write the library's connections in one actor system.
+ * If the dispatcher of the Raft peers uses {@link EventLoopExecutorConfigurator}, these threads
+ * also run the peers.
+ *
+ * <p>Because the transport and the dispatcher share the threads, the threads are reference-counted:
+ * they stop when each {@link #acquire} has been matched by a {@link #release}.
  */
 final class EventLoops {
   private static final Map<ActorSystem.Settings, EventLoops> RUNNING = new HashMap<>();
 
-  /** After the last release, the threads end as soon as no task has arrived for this time. */
+  /**
+   * After the last release, the threads stop as soon as no task has been submitted for this many
+   * milliseconds.
+   */
   private static final int QUIET_PERIOD_MILLIS = 100;
 
-  /** The maximum time from the last release until the threads end, even if tasks arrive. */
+  /**
+   * The maximum time from the last release until the threads stop, even if tasks are still being
+   * submitted.
+   */
   private static final int MAX_SHUTDOWN_MILLIS = 5000;
 
   private final ActorSystem.Settings settings;
@@ -40,9 +48,11 @@ final class EventLoops {
   }
 
   /**
-   * The threads of an actor system. The caller has to {@link #release} them.
+   * Returns the event loops of an actor system, and creates them if necessary. The caller must
+   * {@link #release} them.
    *
-   * @param settings the settings of the actor system, which serve as its identity
+   * @param settings the settings object of the actor system, which is used as the key that
+   *     identifies the system
    */
   static EventLoops acquire(ActorSystem.Settings settings) {
     synchronized (RUNNING) {
@@ -71,12 +81,15 @@ final class EventLoops {
     return loops.length;
   }
 
-  /** The loop for a key. The same key always gets the same loop. */
+  /** Returns the event loop for a key. The same key always maps to the same loop. */
   EventLoop loop(int key) {
     return loops[Math.floorMod(key, loops.length)];
   }
 
-  /** The loop on whose thread the caller runs; on any other thread, the first loop. */
+  /**
+   * Returns the event loop on whose thread the caller runs, or the first loop if the caller runs on
+   * any other thread.
+   */
   EventLoop current() {
     for (var loop : loops) {
       if (loop.inEventLoop()) {

@@ -6,14 +6,20 @@ import java.net.ProtocolException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reassembles a large frame. Its bytes, beginning with its length, arrive as the content of several
- * frames of {@link #TYPE}. A connection has at most one incomplete frame at a time. Not
- * thread-safe.
+ * Reassembles a large frame from its fragments, on the receiving side of a connection.
+ *
+ * <p>{@link SendQueue} splits a large frame so that small frames, such as heartbeats, can be sent
+ * between the fragments. Each fragment is itself a frame of type {@link #TYPE}. Together, the
+ * contents of the fragments form the original frame, starting with its length field. A connection
+ * has at most one incomplete frame at a time. Not thread-safe.
  */
 final class FrameAssembler {
   static final int TYPE = 103;
 
-  /** The maximum content of a fragment. It takes 16 ms at 16 Mbit/s. */
+  /**
+   * The maximum size of a fragment's content, in bytes. Sending this much data takes 16 ms at 16
+   * Mbit/s.
+   */
   static final int MAX_BYTES = 32 << 10;
 
   private final int maxFrameBytes;
@@ -24,10 +30,10 @@ final class FrameAssembler {
   }
 
   /**
-   * Adds the content of a fragment.
+   * Appends the content of a fragment to the frame that is being reassembled.
    *
-   * @return the bytes of the completed frame after its length, which the caller has to release;
-   *     null if fragments are missing
+   * @return the completed frame without its length field, which the caller must release, or null if
+   *     more fragments are needed
    */
   @Nullable ByteBuf add(ByteBuf content) throws ProtocolException {
     if (incomplete == null) {

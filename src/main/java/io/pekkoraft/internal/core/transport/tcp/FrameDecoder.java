@@ -7,9 +7,9 @@ import java.nio.ByteOrder;
 import java.util.function.BooleanSupplier;
 
 /**
- * Divides the bytes of a connection into frames. Until the sender has identified itself with a
- * {@link HelloFrame}, only small frames are accepted, so that an unknown sender cannot make this
- * node buffer much data.
+ * Splits the byte stream of an inbound connection into frames, using the length field of the {@link
+ * FrameFormat}. Until the sender has identified itself with a {@link HelloFrame}, only small frames
+ * are accepted, so that an unknown sender cannot make this node buffer much data.
  */
 final class FrameDecoder extends LengthFieldBasedFrameDecoder {
   private static final int MAX_HELLO_BYTES = 4096;

@@ -12,19 +12,20 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Writes and reads the frames of {@link TcpTransport}:
+ * Writes and reads the frames in which {@link TcpTransport} sends messages. A frame has this
+ * layout:
  *
  * <pre>
  * length     4 bytes  the number of bytes after this field
  * checksum   4 bytes  the CRC-32C of the bytes after this field
  * type       1 byte   0 for a {@link HelloFrame}; 104 for a bulk reply; a frame type of
- *                     {@link ReplicationFrames} or {@link FrameAssembler}; or else the position of the
- *                     message's manifest in
+ *                     {@link ReplicationFrames} or {@link FrameAssembler}; or else the position
+ *                     of the message's manifest in
  *                     {@link NodeMessageSerializer#MANIFESTS_BY_FRAME_TYPE}, counted from 1
  * content             as {@link ReplicationFrames} or {@link NodeMessageSerializer} writes it
  * </pre>
  *
- * Thread-safe.
+ * <p>A bulk reply carries raw data, such as a piece of a file. Thread-safe.
  */
 final class FrameFormat {
   static final int LENGTH_BYTES = 4;
@@ -32,7 +33,10 @@ final class FrameFormat {
   /** The size of the length and checksum fields together. */
   private static final int HEADER_BYTES = 8;
 
-  /** The type of a frame with the id of a request, and the bulk data that answers it. */
+  /**
+   * The frame type of a bulk reply. Its content is the id of the request, followed by the raw data
+   * of the reply.
+   */
   private static final int BULK_REPLY = 104;
 
   private static final List<String> MANIFESTS = NodeMessageSerializer.MANIFESTS_BY_FRAME_TYPE;
@@ -59,7 +63,10 @@ final class FrameFormat {
     return finishFrame(frame);
   }
 
-  /** The serializer would copy the content four more times, on both nodes together. */
+  /**
+   * Writes a bulk reply directly into a frame. This bypasses the general serializer, which would
+   * copy the large content four more times on the sender and the receiver together.
+   */
   private static ByteBuf writeBulk(NodeMessage.Reply reply) {
     return finishFrame(
         beginFrame(BULK_REPLY, 2 * Long.BYTES + reply.content().length)
@@ -94,10 +101,10 @@ final class FrameFormat {
   }
 
   /**
-   * Reads the checksum of a frame, and verifies it.
+   * Reads the checksum of a frame, and verifies it against the rest of the frame.
    *
    * @param frame the bytes of the frame after the length field
-   * @throws ProtocolException when the frame is damaged
+   * @throws ProtocolException if the frame is corrupt
    */
   static void requireIntact(ByteBuf frame) throws ProtocolException {
     var bytes = frame.readableBytes();
@@ -110,12 +117,12 @@ final class FrameFormat {
   }
 
   /**
-   * Reads a message.
+   * Decodes the message in a frame.
    *
-   * @param type the first byte after the checksum
-   * @param from the node that has sent the frame
+   * @param type the frame type, which is the first byte after the checksum
+   * @param from the address of the node that sent the frame
    * @param content the bytes of the frame after the type
-   * @throws NotSerializableException when the type is unknown or the content malformed
+   * @throws NotSerializableException if the type is unknown or the content is malformed
    */
   NodeMessage read(int type, String from, ByteBuf content) throws NotSerializableException {
     if (type == ReplicationFrames.APPEND_ENTRIES || type == ReplicationFrames.APPEND_ACCEPTED) {

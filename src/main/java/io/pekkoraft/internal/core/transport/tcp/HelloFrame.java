@@ -12,19 +12,21 @@ import java.net.ProtocolException;
 import java.util.Locale;
 
 /**
- * The first frame of a TCP connection between nodes. It identifies the sender and the receiver of
- * all further frames.
+ * The first frame of a TCP connection between nodes. It identifies the sender and the intended
+ * receiver of all further frames, and lets the receiver reject a node with an incompatible version.
  *
- * @param from the address of the node that has opened the connection
- * @param to the address under which that node knows the receiver
- * @param formats the format versions that the sender supports
+ * @param from the address of the node that opened the connection
+ * @param to the address under which the sender knows the receiver
+ * @param formats the range of format versions that the sender supports
  */
 record HelloFrame(String from, String to, FormatVersions formats) {
-  /** The frame type of a hello. The frame types of messages start at 1. */
+  /** The frame type of a hello frame. The frame types of messages start at 1. */
   static final int TYPE = 0;
 
   /**
-   * Names the layout of this frame and of the messages after it. A later release may append fields.
+   * The name and version of the wire protocol, which determines the layout of the hello frame and
+   * of the messages after it. Both nodes must use the same value. A later release may append fields
+   * to the hello frame, because {@link #read} ignores trailing bytes.
    */
   private static final String PROTOCOL = "pekko-raft/5";
 
@@ -41,15 +43,17 @@ record HelloFrame(String from, String to, FormatVersions formats) {
       out.writeUTF(to);
       out.writeInt(formats.oldest());
       out.writeInt(formats.newest());
-    } catch (IOException e) { // Impossible, because the bytes are written to memory.
+    } catch (IOException e) { // Cannot happen, because the bytes are written to memory.
       throw new UncheckedIOException(e);
     }
     return bytes.toByteArray();
   }
 
   /**
-   * @throws IOException when the sender uses another protocol, or shares no format version with
-   *     this node
+   * Decodes the content of a hello frame, and checks that the sender is compatible with this node.
+   *
+   * @throws IOException if the sender uses a different protocol, or has no format version in common
+   *     with this node
    */
   static HelloFrame read(byte[] bytes) throws IOException {
     var in = new DataInputStream(new ByteArrayInputStream(bytes));

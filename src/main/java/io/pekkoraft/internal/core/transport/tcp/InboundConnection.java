@@ -18,13 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the frames of a TCP connection that another node has opened, and passes its messages to the
- * listener. The first frame must be a {@link HelloFrame}, which identifies the sender.
+ * The Netty handler for a TCP connection that another node has opened. It verifies and decodes the
+ * frames, and passes the messages to the transport's listener.
+ *
+ * <p>The first frame must be a {@link HelloFrame}, which identifies the sender. The connection is
+ * closed if a frame is corrupt, or if a message names a different sender. A message that is intact
+ * but cannot be deserialized is reported and skipped.
  */
 final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
 
-  /** How long a connection may stay open without a hello. */
+  /** How long a new connection may stay open before its {@link HelloFrame} arrives. */
   private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(5);
 
   private final String self;
@@ -33,7 +37,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private final Listener listener;
   private final ProcessEndDetector processEndDetector;
 
-  /** The address of the sending node; null until its hello has arrived. */
+  /** The address of the sending node, or null until its {@link HelloFrame} has arrived. */
   private String from;
 
   private ScheduledFuture<?> helloTimer;

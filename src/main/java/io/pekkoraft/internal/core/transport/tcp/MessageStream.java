@@ -10,16 +10,25 @@ import io.pekkoraft.internal.core.transport.NodeMessage.Relayed;
 import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
 
 /**
- * The messages of a connection that keep their order among themselves.
+ * Identifies a stream of messages within one TCP connection. The messages of a stream are sent in
+ * order, but {@link SendQueue} interleaves different streams. For example, a large snapshot of one
+ * Raft group does not block the log replication of another group.
  *
- * @param group empty unless the lane belongs to a group
+ * <p>Each group has one stream for its snapshot chunks and one for its log replication and other
+ * Raft messages. Requests, replies, bulk replies and control messages such as pings each have one
+ * stream for the whole connection.
+ *
+ * @param group the name of the Raft group for a log or snapshot stream; otherwise the empty string
  */
 record MessageStream(Kind kind, String group) {
   static final MessageStream CONTROL = new MessageStream(Kind.CONTROL, "");
   static final MessageStream REQUESTS = new MessageStream(Kind.REQUESTS, "");
   static final MessageStream REPLIES = new MessageStream(Kind.REPLIES, "");
 
-  /** The files of a copy or a backup must not delay the replies to writes. */
+  /**
+   * The stream for replies that carry bulk data. It is separate from {@link #REPLIES} so that
+   * transferring the files of a replica or a backup does not delay the replies to writes.
+   */
   static final MessageStream BULK_REPLIES = new MessageStream(Kind.BULK_REPLIES, "");
 
   enum Kind {
@@ -32,7 +41,10 @@ record MessageStream(Kind kind, String group) {
   }
 
   /**
-   * @param bytes as for {@code NodeTransport.send}
+   * Returns the stream in which a message is sent.
+   *
+   * @param bytes the size that was passed to {@code NodeTransport.send}. A ping with a size above 0
+   *     is sent in the stream of requests, so that it cannot overtake them
    */
   static MessageStream of(NodeMessage message, int bytes) {
     if (message instanceof PeerDelivery delivery) {
@@ -54,7 +66,10 @@ record MessageStream(Kind kind, String group) {
         : CONTROL;
   }
 
-  /** Whether the receiver can't use the data that follows a dropped message. */
+  /**
+   * Returns true if the receiver needs the data of this stream without gaps, so that after one
+   * message has been dropped, the data that follows is useless.
+   */
   boolean isContiguous() {
     return kind == Kind.LOG || kind == Kind.SNAPSHOT;
   }

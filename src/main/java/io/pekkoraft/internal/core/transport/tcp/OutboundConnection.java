@@ -8,9 +8,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The connection over which this node sends messages to another node. Without a connection,
- * messages are dropped instead of queued, so that they do not pile up for a node that is down.
- * Thread-safe.
+ * The connection over which {@link TcpTransport} sends messages to one other node. The connection
+ * is opened on demand, and failed attempts are retried with exponential backoff. While there is no
+ * connection, messages are dropped instead of queued, so that they do not pile up for a node that
+ * is down. Thread-safe.
  */
 final class OutboundConnection {
   private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
@@ -25,7 +26,8 @@ final class OutboundConnection {
   private volatile ChannelWriter writer;
   private volatile long lastSentAt;
 
-  // The following fields are guarded by this. Times are nanoseconds of the nanoTime clock.
+  // The following fields are guarded by this object's monitor. Times are nanoseconds of the
+  // nanoTime clock.
   private boolean isConnecting;
   private boolean isClosed;
   private long backoffNanos = MIN_BACKOFF_NANOS;
@@ -35,9 +37,12 @@ final class OutboundConnection {
   private long nextWarningAt;
 
   /**
-   * @param connector begins to connect, and later calls {@link #connected} or {@link #failed}
-   * @param onWarning is called with the reason of the last failure, once a minute while the node
-   *     can't be reached
+   * Creates an instance that is not connected yet.
+   *
+   * @param connector starts a connection attempt, and later calls {@link #connected} or {@link
+   *     #failed}
+   * @param onWarning called with the reason for the last failure, at most once a minute while the
+   *     node cannot be reached
    * @param nanoTime a monotonic clock, in nanoseconds
    */
   OutboundConnection(
@@ -50,9 +55,12 @@ final class OutboundConnection {
   }
 
   /**
-   * Whether a message can be sent. Without a connection, this method tries to connect.
+   * Returns true if there is a connection and its queue has room for a message of the given stream.
+   * If there is no connection, this method returns false, and starts a connection attempt unless
+   * the backoff prevents that.
    *
-   * @param isUrgent see {@link SendQueue}
+   * @param isUrgent whether the message should be sent ahead of other streams; see {@link
+   *     SendQueue}
    */
   boolean isReady(MessageStream lane, boolean isUrgent) {
     var current = writer;
@@ -67,7 +75,11 @@ final class OutboundConnection {
     return writer != null;
   }
 
-  /** Sends a frame after {@link #isReady} has returned true. */
+  /**
+   * Queues a frame for sending, and takes ownership of its buffer. Call this method only after
+   * {@link #isReady} has returned true. If the connection has closed in the meantime, the frame is
+   * dropped.
+   */
   void send(MessageStream lane, boolean isUrgent, ByteBuf frame) {
     lastSentAt = nanoTime.getAsLong();
     var current = writer;
@@ -80,7 +92,8 @@ final class OutboundConnection {
 
   private void connect() {
     synchronized (this) {
-      // Another thread may have completed a connection since the caller saw none.
+      // Check isConnected() again, because another thread may have connected since the caller's
+      // check.
       if (isClosed || isConnecting || isConnected() || nanoTime.getAsLong() - nextConnectAt < 0) {
         return;
       }
@@ -123,13 +136,13 @@ final class OutboundConnection {
     if (wasShortLived) {
       warnIfDue("each connection is closed at once");
     } else if (wasRecentlyUsed) {
-      // Reconnects at once: if the connection is refused, this node learns early that the other
+      // Reconnect immediately. If the connection is refused, this node learns early that the other
       // node has stopped.
       connect();
     }
   }
 
-  /** Records that the node could not be reached. */
+  /** Records that a connection attempt has failed, and delays the next attempt by the backoff. */
   void failed(String reason) {
     synchronized (this) {
       isConnecting = false;
@@ -153,7 +166,10 @@ final class OutboundConnection {
     onWarning.accept(reason);
   }
 
-  /** Allows the next attempt to connect at once, because the node is known to be running. */
+  /**
+   * Allows the next connection attempt to start immediately. The transport calls this method when
+   * the other node is known to be running.
+   */
   synchronized void skipBackoff() {
     nextConnectAt = nanoTime.getAsLong();
   }
@@ -163,13 +179,16 @@ final class OutboundConnection {
     backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
   }
 
-  /** Closes the channel, so that the next message triggers a new connection. */
+  /**
+   * Closes the current channel and discards its unsent data, so that later messages use a new
+   * connection.
+   */
   void reset() {
     var current = writer;
     if (current != null) {
       current.discardUnsent();
-      // Does not wait for the close listener, because with TLS a stuck channel takes some seconds
-      // to close.
+      // Record the disconnect now instead of waiting for the close listener, because a stalled TLS
+      // channel takes several seconds to close.
       disconnected(current.channel());
       current.channel().close();
     }

@@ -6,10 +6,13 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
- * Detects that the process of another node has ended. Two conditions must hold: the node refuses
- * connections, and all its connections to this node have closed. A firewall or a proxy could cause
- * either condition alone. Once both hold, no message from that node is still waiting to be read.
- * Thread-safe.
+ * Detects from the state of the TCP connections that the process of another node has exited. {@link
+ * TcpTransport} reports this to the failure detector, which then does not have to wait for pings to
+ * time out.
+ *
+ * <p>Two conditions must hold: the other node refuses new connections, and all its connections to
+ * this node have closed. Either condition alone could be caused by a firewall or a proxy. Once both
+ * hold, no message from that node is still waiting to be read. Thread-safe.
  */
 final class ProcessEndDetector {
   private final Consumer<Address> onEnd;
@@ -21,8 +24,10 @@ final class ProcessEndDetector {
   private final Map<String, Address> refusingNodes = new HashMap<>();
 
   /**
-   * @param onEnd receives each node whose process has ended; may be called more than once for the
-   *     same node
+   * Creates a detector.
+   *
+   * @param onEnd called with each node whose process has exited. It may be called more than once
+   *     for the same node
    */
   ProcessEndDetector(Consumer<Address> onEnd) {
     this.onEnd = onEnd;

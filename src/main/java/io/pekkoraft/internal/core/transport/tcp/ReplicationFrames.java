@@ -19,9 +19,10 @@ import io.pekkoraft.internal.core.transport.NodeMessage.PeerDelivery;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Writes and reads {@link AppendEntries} and {@link AppendAccepted} for the TCP transport. These
- * are the most frequent messages, so they are written directly into the frame's buffer, without the
- * general serializer. The format of a frame type never changes; a new format gets a new frame type.
+ * Writes and reads the frame content of {@link AppendEntries} and {@link AppendAccepted} messages
+ * for the TCP transport. These are the most frequent messages, so {@link FrameFormat} has them
+ * written directly into the frame's buffer instead of using the general serializer. The format that
+ * belongs to a frame type never changes; a new format requires a new frame type.
  */
 final class ReplicationFrames {
   static final int APPEND_ENTRIES = 101;

@@ -8,13 +8,29 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frames that wait for one connection, and the order in which they leave. Urgent frames, such
- * as heartbeats and votes, leave first, unless earlier frames of their {@link MessageStream} wait.
- * The lanes take turns. A large frame leaves in {@link FrameAssembler}, between which small frames
- * pass. Thread-safe.
+ * Holds the frames that are waiting to be sent over one connection, and decides the order in which
+ * they are sent. All Raft groups share the connection, so with a plain FIFO queue, a large snapshot
+ * of one group could delay the heartbeats of other groups long enough to cause elections.
+ *
+ * <p>Each frame belongs to a {@link MessageStream} (named {@code lane} in the code), and the frames
+ * of a stream keep their order. The scheduling rules are:
+ *
+ * <ul>
+ *   <li>Urgent frames, such as heartbeats and votes, are sent first, unless earlier frames of their
+ *       stream are still waiting.
+ *   <li>The streams with waiting frames take turns.
+ *   <li>A large frame is split into fragments, and small frames of other streams are sent between
+ *       the fragments. {@link FrameAssembler} reassembles the frame on the receiving node.
+ * </ul>
+ *
+ * <p>The size of the queue is limited, so the caller must call {@link #admit} before it adds a
+ * frame. Thread-safe.
  */
 final class SendQueue {
-  /** Beyond this total, the queue accepts only urgent frames, and frames for short lanes. */
+  /**
+   * The total number of queued bytes beyond which the queue accepts only urgent frames, and frames
+   * of streams that have less than {@link #SHORT_LANE_BYTES} queued.
+   */
   static final int SOFT_LIMIT_BYTES = 8 << 20;
 
   private static final int HARD_LIMIT_BYTES = 2 * SOFT_LIMIT_BYTES;
@@ -24,7 +40,8 @@ final class SendQueue {
   private final Backlog urgent = new Backlog(MessageStream.CONTROL);
   private final Map<MessageStream, Backlog> backlogs = new HashMap<>();
 
-  // Each of the backlogs is in one of these queues, by the size of its first frame.
+  // Each entry of the backlogs map is in exactly one of these two queues, depending on whether its
+  // first frame is sent whole (small) or in fragments (large).
   private final Deque<Backlog> small = new ArrayDeque<>();
   private final Deque<Backlog> large = new ArrayDeque<>();
 
@@ -37,7 +54,11 @@ final class SendQueue {
     private final Deque<ByteBuf> frames = new ArrayDeque<>();
     private long bytes;
 
-    /** Whether a frame was dropped, so that further data would only waste the link. */
+    /**
+     * True if a frame of this stream was dropped and the receiver cannot use data that follows a
+     * gap. Further non-urgent frames are then rejected until the backlog is empty, because they
+     * would only waste bandwidth.
+     */
     private boolean hasGap;
 
     private Backlog(MessageStream lane) {
@@ -45,7 +66,11 @@ final class SendQueue {
     }
   }
 
-  /** Whether a frame may be added. A contiguous lane counts a refused frame as dropped. */
+  /**
+   * Returns true if the queue has room for a frame of the given stream. If a non-urgent frame is
+   * rejected while a {@linkplain MessageStream#isContiguous contiguous} stream has a backlog, the
+   * following non-urgent frames of that stream are also rejected until the backlog has been sent.
+   */
   synchronized boolean admit(MessageStream lane, boolean isUrgent) {
     var backlog = backlogs.get(lane);
     if (isUrgent && backlog == null) {
@@ -60,7 +85,10 @@ final class SendQueue {
     return isAdmitted;
   }
 
-  /** Takes over a frame that was admitted. */
+  /**
+   * Adds a frame for which {@link #admit} has returned true. The queue takes ownership of the
+   * buffer.
+   */
   synchronized void add(MessageStream lane, boolean isUrgent, ByteBuf frame) {
     if (isClosed) {
       frame.release();
@@ -80,7 +108,10 @@ final class SendQueue {
     }
   }
 
-  /** Removes the next frame, which the caller has to release; null if there is none. */
+  /**
+   * Removes and returns the next frame or fragment to send, or returns null if the queue is empty.
+   * The caller must release the buffer.
+   */
   synchronized @Nullable ByteBuf poll() {
     if (!urgent.frames.isEmpty()) {
       urgent.bytes -= urgent.frames.getFirst().readableBytes();
@@ -127,7 +158,7 @@ final class SendQueue {
     }
   }
 
-  /** Drops all frames, also those that are added later. */
+  /** Releases all queued frames. Frames that are added after this call are dropped as well. */
   synchronized void close() {
     isClosed = true;
     urgent.frames.forEach(ByteBuf::release);

@@ -16,9 +16,11 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Drops the data of a TLS connection until the provider of the engine has verified the session.
- * Closing the connection is not enough, because a refused node may send data together with the last
- * message of the handshake.
+ * A Netty handler that drops the inbound data of a TLS connection until the {@code
+ * SSLEngineProvider} has verified the TLS session. The provider can reject a node after a
+ * successful handshake, for example because its certificate belongs to another cluster. Closing the
+ * connection at that point is not enough, because the rejected node may have sent data together
+ * with the last message of the handshake.
  */
 final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
   private static final AttributeKey<CompletableFuture<NodeTls.Handshake>> PREPARED =
@@ -32,16 +34,19 @@ final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Adds TLS and this check to the pipeline of a connection.
+   * Adds a TLS handler and this session check to the pipeline of a connection.
    *
-   * @return completes when the other node is accepted, and fails otherwise
+   * @return a future that completes when the other node's session has been verified. The future
+   *     fails if the handshake or the verification fails, or if the connection is closed first
    */
   static CompletableFuture<Void> addTo(Channel channel, NodeTls.Handshake tls) {
     var sslHandler = new SslHandler(tls.engine());
     var check = new SessionCheckHandler(tls);
-    // The check is added first, because the SslHandler begins the handshake when it is added.
+    // Add the check before the SslHandler, because the SslHandler starts the handshake as soon as
+    // it is added.
     channel.pipeline().addFirst(check).addFirst(sslHandler);
-    // No handshake begins if the channel is closed already.
+    // Fail the future when the channel closes, because an already closed channel starts no
+    // handshake and so would never report a result.
     channel
         .closeFuture()
         .addListener(
@@ -52,8 +57,9 @@ final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * The handler of a server's channel that prepares the TLS of each accepted channel. It runs on
-   * the accepting thread, which may block.
+   * Returns a handler for the server channel that creates the TLS engine for each accepted
+   * connection. Creating an engine may block, so this is done on the thread that accepts
+   * connections, where blocking is allowed.
    */
   static ChannelHandler acceptor(NodeTls tls) {
     return new ChannelInboundHandlerAdapter() {
@@ -70,7 +76,10 @@ final class SessionCheckHandler extends ChannelInboundHandlerAdapter {
     };
   }
 
-  /** Like {@link #addTo}, for a channel that the {@link #acceptor} has prepared. */
+  /**
+   * Adds TLS and the session check like {@link #addTo}, using the TLS engine that the {@link
+   * #acceptor} has created for this inbound channel.
+   */
   static CompletableFuture<Void> addToAccepted(Channel channel) {
     return channel.attr(PREPARED).get().thenCompose(tls -> addTo(channel, tls));
   }

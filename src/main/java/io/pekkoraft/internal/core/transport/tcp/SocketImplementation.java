@@ -27,10 +27,13 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
- * The Netty classes for one socket implementation. {@link #best} selects epoll if {@code
- * netty-transport-native-epoll} is available on this system, and otherwise the JDK's NIO.
+ * The Netty channel classes, event loops and socket options of one socket implementation. {@link
+ * #best} selects epoll if {@code netty-transport-native-epoll} is available on this system, and
+ * otherwise the JDK's NIO.
  *
- * <p>The application chooses between Netty 4.1 and 4.2. The library is compiled against 4.1.
+ * <p>This record also hides the differences between Netty 4.1 and 4.2. The application chooses the
+ * version, but the library is compiled against 4.1, so classes that exist only in 4.2 are accessed
+ * through reflection.
  */
 record SocketImplementation(
     Class<? extends ServerChannel> server, Class<? extends Channel> client) {
@@ -42,7 +45,9 @@ record SocketImplementation(
   private static final boolean IS_NETTY_4_2 = hasClass("io.netty.channel.IoHandler");
 
   /**
-   * @throws IllegalStateException when the application mixes core modules of Netty 4.1 and 4.2
+   * Returns the epoll implementation if it is available, and otherwise the NIO implementation.
+   *
+   * @throws IllegalStateException if the application mixes core modules of Netty 4.1 and 4.2
    */
   static SocketImplementation best() {
     requireOneRelease();
@@ -69,7 +74,11 @@ record SocketImplementation(
     }
   }
 
-  /** Another library may have brought the epoll module of 4.1 to Netty 4.2, or the reverse. */
+  /**
+   * Returns true if the epoll module is present, matches the Netty version, and works on this
+   * system. The version is checked because another library may have added the epoll module of 4.1
+   * to an application that uses Netty 4.2, or the reverse.
+   */
   private static boolean hasEpoll() {
     return hasClass("io.netty.channel.epoll.Epoll")
         && hasClass("io.netty.channel.epoll.EpollIoHandler") == IS_NETTY_4_2
@@ -81,11 +90,15 @@ record SocketImplementation(
   }
 
   private boolean isEpoll() {
-    return client != NioSocketChannel.class; // Epoll's classes may be missing.
+    // Compare with the NIO class, because the epoll classes may be missing from the class path.
+    return client != NioSocketChannel.class;
   }
 
-  /** Creates event loops that alternate between their tasks and the network. No task may block. */
-  @SuppressWarnings("deprecation") // Deprecated only in 4.2.
+  /**
+   * Creates event loops that alternate between running their tasks and network I/O. A task that
+   * blocks stalls everything else on its loop.
+   */
+  @SuppressWarnings("deprecation") // The event loop groups are deprecated only in Netty 4.2.
   EventLoopGroup newLoops(String threadName, int threads) {
     var factory = new DefaultThreadFactory(threadName, true);
     if (IS_NETTY_4_2) {
@@ -104,9 +117,11 @@ record SocketImplementation(
   }
 
   /**
-   * By default, a loop of Netty 4.2 runs tasks for up to 1 s before it reads from the network, so
-   * busy actors would delay heartbeats beyond the election timeout. Only this constructor lowers
-   * that time without changing the application's own loops.
+   * Creates a Netty 4.2 event loop that returns to network I/O after running tasks for {@link
+   * #MAX_TASK_MILLIS}. By default, such a loop runs tasks for up to 1 s before it reads from the
+   * network, so busy actors would delay heartbeats beyond the election timeout. The constructor
+   * that is called here is the only way to lower that time without affecting the application's own
+   * event loops.
    */
   private EventLoop newLoopOf42(Executor thread) throws ReflectiveOperationException {
     var handler = channelClass(isEpoll() ? "epoll.EpollIoHandler" : "nio.NioIoHandler");
@@ -141,8 +156,10 @@ record SocketImplementation(
   }
 
   /**
-   * Limits the bytes that wait in the operating system, where no heartbeat can overtake them. NIO
-   * can limit only the whole buffer, which also limits the bytes per round trip.
+   * Limits the number of unsent bytes in the operating system's socket buffer, because a heartbeat
+   * cannot overtake the bytes in that buffer. With epoll, only the unsent bytes are limited. NIO
+   * can only limit the size of the whole send buffer, which also limits the number of bytes sent
+   * per round trip.
    */
   void limitUnsentBytes(Bootstrap bootstrap) {
     if (!isEpoll()) {

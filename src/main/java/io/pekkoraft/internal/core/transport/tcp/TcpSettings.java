@@ -43,10 +43,10 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
   }
 
   /**
-   * Reads the settings.
+   * Reads the TCP settings from the configuration of an actor system.
    *
-   * @throws IllegalArgumentException when a setting is invalid
-   * @throws IllegalStateException when Netty is missing
+   * @throws IllegalArgumentException if a setting is invalid
+   * @throws IllegalStateException if Netty is not on the class path
    */
   public static TcpSettings of(Config config) {
     OptionalDependency.NETTY.requireFor("Connections between nodes");
@@ -54,11 +54,12 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
   }
 
   /**
-   * The host and port on which the node {@code self} listens. As with Artery, they can differ from
-   * the address that the other nodes know, for example behind NAT.
+   * Returns the host and port on which the transport of the node {@code self} listens. As with
+   * Artery, the bind address can differ from the address that other nodes connect to, for example
+   * behind NAT.
    *
-   * @throws IllegalArgumentException when the port is out of range, or when this machine's own host
-   *     name is needed and can't be resolved
+   * @throws IllegalArgumentException if the port is out of range, or if this machine's own host
+   *     name is needed and cannot be resolved
    */
   InetSocketAddress bindAddress(Config config, Address self) {
     var artery = arteryBindAddress(config, self);
@@ -96,16 +97,21 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
     }
   }
 
-  /** The local address of connections to other nodes; empty if the operating system chooses it. */
+  /**
+   * Returns the local address to which outbound connections are bound, taken from Artery's {@code
+   * outbound-client-hostname} setting. The result is empty if the operating system chooses the
+   * address.
+   */
   static Optional<SocketAddress> localAddress(Config config) {
     var host = config.getString(ARTERY + "advanced.tcp.outbound-client-hostname");
     return host.isEmpty() ? Optional.empty() : Optional.of(new InetSocketAddress(host, 0));
   }
 
   /**
-   * The number of threads for the connections; half of the cores if the setting is {@code auto}.
+   * Returns the number of event loop threads. If the setting is {@code auto}, this is half the
+   * number of cores, but at least one.
    *
-   * @throws IllegalArgumentException when the setting is out of range
+   * @throws IllegalArgumentException if the setting is out of range
    */
   static int threads(Config config) {
     if (config.getString(THREADS).equals("auto")) {
@@ -120,15 +126,19 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
   }
 
   /**
-   * The port on which a node accepts TCP connections from other nodes.
+   * Returns the port on which a node accepts this library's connections, which is its Artery port
+   * plus the port offset.
    *
-   * @throws IllegalArgumentException when the port is out of range
+   * @throws IllegalArgumentException if the port is out of range
    */
   int port(Address node) {
     return port(node, (Integer) node.port().get());
   }
 
-  /** Like {@link #port(Address)}, but does not throw if the port is out of range. For log lines. */
+  /**
+   * Returns the same value as {@link #port(Address)}, but does not throw if the port is out of
+   * range. This method is meant for log messages.
+   */
   int uncheckedPort(Address node) {
     return (Integer) node.port().get() + portOffset;
   }

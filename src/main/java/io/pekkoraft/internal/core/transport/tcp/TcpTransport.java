@@ -40,17 +40,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends messages over the library's own TCP connections, which takes less CPU time than Artery. Two
- * nodes have two connections, one for each direction. {@link FrameFormat} describes the bytes; the
- * first frame of a connection is a {@link HelloFrame}.
+ * The {@link NodeTransport} that sends messages over the library's own TCP connections, which use
+ * less CPU time than Pekko's Artery remoting. Each node listens on its Artery port plus a
+ * configured offset, and uses TLS if Artery does.
+ *
+ * <p>Two nodes communicate over two connections, one for each direction. {@link OutboundConnection}
+ * is the sending side of a connection, and {@link InboundConnection} is the receiving side. {@link
+ * FrameFormat} describes the wire format. The first frame on each connection is a {@link
+ * HelloFrame}.
  */
 public final class TcpTransport implements NodeTransport {
   private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
   private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
   /**
-   * An inbound connection is closed after this time without data. Nodes ping each other much more
-   * often, so such a connection is broken.
+   * An inbound connection is closed if no data arrives for this many seconds. Nodes ping each other
+   * much more often, so a connection that is silent for this long is broken.
    */
   private static final int READ_TIMEOUT_SECONDS = 30;
 
@@ -69,8 +74,8 @@ public final class TcpTransport implements NodeTransport {
   private final EventLoops loops;
 
   /**
-   * Binds the port and accepts connections. It has its own thread, because {@link #start} blocks
-   * until the port is bound and may itself run on a thread of {@link #loops}.
+   * The event loop that binds the port and accepts connections. It has its own thread, because
+   * {@link #start} blocks until the port is bound and may itself run on a thread of {@link #loops}.
    */
   private final EventLoopGroup acceptLoop;
 
@@ -87,8 +92,10 @@ public final class TcpTransport implements NodeTransport {
   private volatile Listener listener;
 
   /**
-   * @throws IllegalArgumentException when this node's Artery port plus the port offset is out of
-   *     range, or a certificate is invalid
+   * Creates the transport. The port is not bound until {@link #start} is called.
+   *
+   * @throws IllegalArgumentException if this node's Artery port plus the port offset is out of
+   *     range, or if a certificate is invalid
    */
   public TcpTransport(ExtendedActorSystem system, Address self, long uid, TcpSettings settings) {
     this.self = self.toString();
@@ -218,7 +225,10 @@ public final class TcpTransport implements NodeTransport {
     }
   }
 
-  /** Whether a request to the node would be sent at once. For tests. */
+  /**
+   * Returns true if there is a connection to the node and its send queue would accept a request.
+   * This method is meant for tests.
+   */
   boolean isReady(Address node) {
     var connection = outbound.get(node);
     return connection != null && connection.isReady(MessageStream.REQUESTS, false);
@@ -287,7 +297,10 @@ public final class TcpTransport implements NodeTransport {
             });
   }
 
-  /** Sets up an outbound connection. It needs no decoder, because only this node sends on it. */
+  /**
+   * Sets up the pipeline of an outbound connection. The pipeline needs no decoder, because the
+   * other node sends no messages on this connection.
+   */
   private void setUpOutbound(ChannelPipeline pipeline) {
     channels.add(pipeline.channel());
     pipeline.addLast(
@@ -303,7 +316,10 @@ public final class TcpTransport implements NodeTransport {
         });
   }
 
-  /** Completes the TLS handshake, and then sends the hello. */
+  /**
+   * Performs the TLS handshake, and sends the {@link HelloFrame} once the other node's session has
+   * been verified.
+   */
   private void secure(
       Address node, Channel channel, NodeTls.Handshake handshake, OutboundConnection connection) {
     SessionCheckHandler.addTo(channel, handshake)

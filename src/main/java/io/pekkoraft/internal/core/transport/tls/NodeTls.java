@@ -25,9 +25,12 @@ import scala.jdk.javaapi.OptionConverters;
 import scala.reflect.ClassTag;
 
 /**
- * The TLS of the library's port. It creates the application's {@link SSLEngineProvider} as Artery
- * does, and calls it with the same arguments, so that both ports have the same keys, trust and
- * checks. A provider may block when it creates an engine.
+ * Provides the TLS engines for the library's own TCP port, based on the TLS configuration of
+ * Pekko's Artery remoting. {@code TcpTransport} requests a {@link Handshake} for each connection.
+ *
+ * <p>This class creates the application's {@link SSLEngineProvider} in the same way as Artery, and
+ * calls it with the same arguments. The library's port and Artery's port therefore use the same
+ * keys, trusted authorities and session checks. A provider may block when it creates an engine.
  */
 public final class NodeTls {
   private final SSLEngineProvider provider;
@@ -36,12 +39,16 @@ public final class NodeTls {
   private final boolean isMutual;
 
   /**
-   * The TLS of one connection.
+   * The TLS engine of one connection, together with the check to run after its handshake.
    *
-   * @param verifier checks the session after the handshake
+   * @param verifier checks the session after the handshake, and returns an error if the other node
+   *     must be rejected
    */
   public record Handshake(SSLEngine engine, Function<SSLSession, Option<Throwable>> verifier) {
-    /** Why the other node must be refused, although the handshake has succeeded. */
+    /**
+     * Verifies the session after a successful handshake. Returns the reason why the other node must
+     * be rejected, or empty if the node is accepted.
+     */
     public Optional<Throwable> refusal() {
       return OptionConverters.toJava(verifier.apply(engine.getSession()));
     }
@@ -66,11 +73,11 @@ public final class NodeTls {
   }
 
   /**
-   * Returns empty if Artery does not use TLS.
+   * Returns the TLS support for the library's port, or empty if Artery does not use TLS.
    *
    * @param bound the address on which Artery listens
-   * @throws IllegalArgumentException when the port would have less protection than the settings ask
-   *     for
+   * @throws IllegalArgumentException if the port would have less protection than the settings ask
+   *     for, for example because {@code pekko-raft.tls} names certificates that Artery does not use
    */
   public static Optional<NodeTls> of(ExtendedActorSystem system, Address bound) {
     if (bound.protocol().contains(".ssl.")) {
@@ -109,19 +116,21 @@ public final class NodeTls {
         .get();
   }
 
-  /** Whether a node that connects must present a certificate. */
+  /**
+   * Returns true if TLS is mutual, which means that a connecting node must present a certificate.
+   */
   public boolean isMutual() {
     return isMutual;
   }
 
-  /** For a connection from another node. */
+  /** Creates the server-side engine and session check for a connection from another node. */
   public Handshake inbound() {
     return new Handshake(
         provider.createServerSSLEngine(bindHost, bindPort),
         session -> provider.verifyServerSession(bindHost, session));
   }
 
-  /** For a connection to another node. */
+  /** Creates the client-side engine and session check for a connection to another node. */
   public Handshake outbound(Address node) {
     var host = node.getHost().orElseThrow();
     return new Handshake(
@@ -130,8 +139,8 @@ public final class NodeTls {
   }
 
   /**
-   * When the chain that a new connection would get expires; empty if the provider's engines do not
-   * tell.
+   * Returns the earliest expiry time in the certificate chain that this node would present on a new
+   * connection, or empty if the chain cannot be obtained from the provider's engines.
    */
   public Optional<Instant> expiry() {
     if (provider instanceof PemEngineProvider pem) {
@@ -149,7 +158,9 @@ public final class NodeTls {
   }
 
   /**
-   * An engine shows its certificate only after a client's hello, so this passes it one in memory.
+   * Starts a handshake between a client engine and a server engine in memory, and returns the
+   * server's handshake session. This is needed to read this node's certificates, because a server
+   * engine selects its certificate only after it has received a ClientHello.
    */
   private SSLSession beginHandshake() throws SSLException {
     var client = provider.createClientSSLEngine(bindHost, bindPort);

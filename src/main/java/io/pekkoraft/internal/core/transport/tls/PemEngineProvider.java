@@ -18,9 +18,12 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import scala.Option;
 
 /**
- * Mutual TLS from the files of {@code pekko-raft.tls}. The certificates of two nodes must have a
- * subject name in common: the name of the cluster. Addresses are not checked, because they can
- * change.
+ * An Artery {@link SSLEngineProvider} for mutual TLS with the PEM files that are configured under
+ * {@code pekko-raft.tls}.
+ *
+ * <p>In addition to the usual validation of the certificate chain, the certificates of two nodes
+ * must have a subject name in common, which serves as the name of the cluster. Host names and IP
+ * addresses are not checked, because the address of a node can change.
  */
 public final class PemEngineProvider implements SSLEngineProvider {
   /** The type of a DNS name among the subject alternative names (RFC 5280 §4.2.1.6). */
@@ -28,7 +31,7 @@ public final class PemEngineProvider implements SSLEngineProvider {
 
   private final TlsContexts contexts;
 
-  /** Called through reflection. */
+  /** Creates the provider. Artery and {@link NodeTls} call this constructor through reflection. */
   public PemEngineProvider(ActorSystem system) {
     this.contexts =
         TlsSettings.of(system.settings().config())
@@ -82,7 +85,10 @@ public final class PemEngineProvider implements SSLEngineProvider {
     }
   }
 
-  /** The common name and the alternative DNS names of the first certificate. */
+  /**
+   * Returns the common name and the DNS subject alternative names of the first certificate in a
+   * chain.
+   */
   private static Set<String> names(Certificate[] chain) throws SSLException {
     var names = new HashSet<String>();
     var first = (X509Certificate) chain[0];

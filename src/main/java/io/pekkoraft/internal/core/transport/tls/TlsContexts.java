@@ -7,9 +7,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates TLS engines from PEM files that may be replaced while the node runs. The first call after
- * the reload interval reads the files again, so all methods may block. If the files are invalid,
- * the previous ones stay in use. Thread-safe.
+ * Creates TLS engines from PEM files, and reloads the files periodically so that certificates can
+ * be replaced while the node runs.
+ *
+ * <p>The first call after the reload interval has elapsed reads the files again, so all methods may
+ * block. If the new files are invalid, a warning is logged and the previously loaded certificates
+ * stay in use. Thread-safe.
  */
 public final class TlsContexts {
   private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
@@ -20,7 +23,9 @@ public final class TlsContexts {
   private long readAtNanos;
 
   /**
-   * @throws IllegalArgumentException when a file is invalid
+   * Loads the PEM files that the settings name, and returns an instance that uses them.
+   *
+   * @throws IllegalArgumentException if a file is invalid
    */
   public static TlsContexts of(TlsSettings settings) {
     return new TlsContexts(settings, System::nanoTime);
@@ -33,7 +38,7 @@ public final class TlsContexts {
     this.readAtNanos = nanoTime.getAsLong();
   }
 
-  /** An engine for one connection. It requires a client certificate. */
+  /** Creates a server-side engine for one connection. The engine requires a client certificate. */
   public SSLEngine serverEngine() {
     var engine = current().context().createSSLEngine();
     engine.setUseClientMode(false);
@@ -47,7 +52,10 @@ public final class TlsContexts {
     return engine;
   }
 
-  /** When the certificate in use, or one of its authorities, expires. */
+  /**
+   * Returns the earliest time at which the certificate in use, or a certificate of its issuing
+   * authorities, expires.
+   */
   public Instant expiry() {
     return current().expiry();
   }

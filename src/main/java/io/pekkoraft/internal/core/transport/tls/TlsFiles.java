@@ -27,14 +27,19 @@ import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 
 /**
- * The PEM files of a TLS server or client.
+ * The paths of the PEM files of a TLS server or client. This record also reads and validates the
+ * files, and builds an {@link SSLContext} from them.
  *
- * @param certificate contains the certificate, followed by any intermediate certificates
- * @param privateKey contains the private key of the certificate
- * @param authority contains the certificates of the trusted authorities
+ * @param certificate the file with the server's or client's own certificate, followed by any
+ *     intermediate certificates
+ * @param privateKey the file with the private key of that certificate
+ * @param authority the file with the certificates of the trusted certificate authorities
  */
 public record TlsFiles(Path certificate, Path privateKey, Path authority) {
-  /** The key stores exist only in memory, so they need no password. */
+  /**
+   * The empty password of the key stores, which need no protection because they exist only in
+   * memory.
+   */
   private static final char[] NO_PASSWORD = {};
 
   /**
@@ -49,7 +54,10 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   }
 
   /**
-   * @param expiry when the first certificate of the chain, up to its authority, expires
+   * The result of reading the PEM files.
+   *
+   * @param expiry the earliest expiry time among the certificates of the chain and the authority
+   *     that signed the chain
    */
   record Loaded(SSLContext context, Instant expiry) {}
 
@@ -77,8 +85,9 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   }
 
   /**
-   * An authority that has not signed the chain does not count, such as the old one after a
-   * rotation.
+   * Returns the earliest expiry time among the certificates of the chain and the authority that
+   * signed the chain. Trusted authorities that did not sign the chain are ignored, such as the old
+   * authority after a rotation.
    */
   private static Instant expiry(List<X509Certificate> chain, List<X509Certificate> authorities) {
     var issuer =
@@ -137,7 +146,8 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
           e);
     }
     var key = readPrivateKey();
-    // While the files are being replaced, one of them may be new and the other one old.
+    // Check that the key matches the certificate. While the files are being replaced, one file may
+    // already be new and the other still old.
     if (!isPair(key, ownCertificate.getPublicKey())) {
       throw new IllegalArgumentException(
           privateKey + " does not belong to " + certificate + ". Replace both files.");
@@ -183,7 +193,8 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
 
   private PrivateKey readPrivateKey() {
     try (var parser = new PEMParser(Files.newBufferedReader(privateKey))) {
-      // The parameters of a curve, or certificates, may precede the key.
+      // Skip other PEM blocks, because elliptic curve parameters or certificates may precede the
+      // key.
       for (var block = parser.readObject(); block != null; block = parser.readObject()) {
         var content = block instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : block;
         if (content instanceof PrivateKeyInfo key) {
@@ -191,7 +202,8 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
         }
       }
     } catch (IOException | RuntimeException e) {
-      // Reported below without the cause, whose message may contain a part of the private key.
+      // The failure is reported below without this exception, because its message may contain a
+      // part of the private key.
     }
     throw new IllegalArgumentException(
         privateKey

@@ -23,12 +23,13 @@ public record TlsSettings(
   private static final String SECTION = "pekko-raft.tls";
 
   /**
-   * Reads the settings. Returns empty if none of the three files is configured.
+   * Reads the TLS settings. Returns empty if none of {@code certificate}, {@code private-key} and
+   * {@code authority} is set.
    *
    * @param config the configuration of the actor system
-   * @throws IllegalArgumentException when only some of the files are configured, a file can't be
-   *     read
-   * @throws IllegalStateException when the optional dependency {@code bcpkix} is not on the class
+   * @throws IllegalArgumentException if only some of the three files are configured, or if a file
+   *     cannot be read
+   * @throws IllegalStateException if the optional dependency {@code bcpkix} is not on the class
    *     path
    */
   public static Optional<TlsSettings> of(Config config) {
