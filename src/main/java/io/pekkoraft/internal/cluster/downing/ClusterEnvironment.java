@@ -26,7 +26,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The {@link DowningEnvironment} of a real node. Not thread-safe. */
+/**
+ * The production implementation of {@link DowningEnvironment}. It connects a {@code DowningNode},
+ * which decides when cluster members are downed, to Pekko Cluster, to the placement table (which
+ * records the nodes of each replica, and the evicted members) and to the library's network
+ * transport. This class is not thread-safe; {@link DowningActor} owns it.
+ */
 final class ClusterEnvironment implements DowningEnvironment {
   private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);
   private static final String SERVICE = "raft-leases";
@@ -37,11 +42,18 @@ final class ClusterEnvironment implements DowningEnvironment {
   private final ClusterClock clock;
   private final Consumer<byte[]> inbox;
 
-  /** Each tick needs the addresses of all members, and parsing them is a large part of its cost. */
+  /**
+   * A cache of parsed addresses. Each tick needs the addresses of all members, and parsing them
+   * would be a large part of the cost of a tick.
+   */
   private final Map<String, Address> parsedAddresses = new WeakHashMap<>();
 
   /**
-   * @param inbox receives the messages for this node, on any thread
+   * Creates the environment, which starts to listen for lease messages once the placement has
+   * started.
+   *
+   * @param inbox the callback that receives the serialized lease messages for this node. It may be
+   *     called on any thread
    */
   ClusterEnvironment(ActorSystem<?> system, ClusterMembers cluster, Consumer<byte[]> inbox) {
     this.cluster = cluster;
@@ -91,7 +103,8 @@ final class ClusterEnvironment implements DowningEnvironment {
     var wasStopping = CoordinatedShutdown.get(system).getShutdownReason().isPresent();
     cluster.down(cluster.self());
     if (wasStopping) {
-      // When all nodes stop together, the last ones outlive the quorum.
+      // Log at INFO, because this is expected when all nodes shut down together: the last nodes are
+      // still running when the quorum that renews their leases is gone.
       LOG.info(
           "Node {} completes its shutdown without the other members, because {}.",
           cluster.self(),

@@ -5,16 +5,25 @@ import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import java.util.List;
 import java.util.Map;
 
-/** The part of Pekko Cluster that the downing uses. The simulator has a model of it. */
+/**
+ * The operations of Pekko Cluster that the downing provider uses to observe and remove members.
+ * {@link PekkoMembers} is the production implementation, and the simulator implements the interface
+ * with a model of Pekko Cluster.
+ */
 public interface ClusterMembers {
   NodeIncarnation self();
 
-  /** The members, the oldest first; empty until this node has joined. */
+  /**
+   * Returns the members of the cluster, oldest first. The list is empty until this node has joined.
+   */
   List<MemberState> states();
 
-  /** Downs a member. If it is this node, the node shuts down. */
+  /** Marks a member as down. If the member is this node, the node shuts down. */
   void down(NodeIncarnation member);
 
-  /** Decides in place of Pekko's failure detector whether these members are available. */
+  /**
+   * Overrides the verdict of Pekko's failure detector on whether the given members are available.
+   * The map replaces any earlier overrides, so Pekko's detector decides for all other members.
+   */
   void overrideDetector(Map<NodeIncarnation, Boolean> availability);
 }

@@ -13,8 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link DowningNode} for as long as Pekko Cluster runs, on Pekko's internal dispatcher.
- * It is a classic actor, because a downing provider supplies {@code Props}.
+ * The actor of {@link QuorumDowningProvider}. It drives this node's {@link DowningNode}, which
+ * decides when cluster members are downed, by passing it timer ticks and incoming lease messages.
+ * The actor runs for as long as Pekko Cluster runs, on Pekko's internal dispatcher. It is a classic
+ * actor, because a downing provider must supply {@code Props}.
  */
 public final class DowningActor extends AbstractActorWithTimers {
   private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);
@@ -27,11 +29,16 @@ public final class DowningActor extends AbstractActorWithTimers {
   private record Received(byte[] content) implements DeadLetterSuppression {}
 
   /**
-   * @param cluster is called inside the actor, because Pekko Cluster creates it while it starts
+   * Returns the {@code Props} of the actor.
+   *
+   * @param cluster supplies access to the cluster's members. The supplier is called only when the
+   *     actor is created, because Pekko Cluster requests these {@code Props} while it is still
+   *     starting
    */
   public static Props props(Supplier<ClusterMembers> cluster) {
     return Props.create(DowningActor.class, () -> new DowningActor(cluster.get()))
-        // Without this, Pekko would use the default dispatcher, which the application may block.
+        // Set the dispatcher explicitly, because Pekko would otherwise use the default dispatcher,
+        // which the application may block.
         .withDispatcher(RaftDispatchers.TIMERS_ID);
   }
 
@@ -60,7 +67,11 @@ public final class DowningActor extends AbstractActorWithTimers {
         .build();
   }
 
-  /** A restart of this actor would forget when the lease ends. */
+  /**
+   * Runs one step of the {@link DowningNode} and publishes the remaining time of this node's lease.
+   * Exceptions are logged instead of thrown, because a restart of this actor would lose the time at
+   * which the lease expires.
+   */
   private void run(Runnable step) {
     try {
       step.run();

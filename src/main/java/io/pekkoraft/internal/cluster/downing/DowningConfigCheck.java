@@ -13,7 +13,12 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds the settings of an application that defeat the {@link QuorumDowningProvider}. */
+/**
+ * Checks at startup for Pekko Cluster settings that would undermine the {@link
+ * QuorumDowningProvider}. Unsafe settings, such as a different failure detector, are rejected.
+ * Settings that delay or prevent a failover, such as a nonzero {@code down-removal-margin}, cause a
+ * warning.
+ */
 public final class DowningConfigCheck {
   private static final Logger LOG = LoggerFactory.getLogger(DowningExtension.class);
   private static final String CLUSTER = "pekko.cluster.";
@@ -22,15 +27,20 @@ public final class DowningConfigCheck {
   private static final String JOIN_DECIDER =
       "pekko.management.cluster.bootstrap.join-decider.class";
 
-  /** Pekko's default for its periodic tasks, which the include shortens. */
+  /**
+   * Pekko's default interval for its periodic cluster tasks. The library's configuration file
+   * shortens these intervals, and an interval of this length or longer causes a warning.
+   */
   private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);
 
   private DowningConfigCheck() {}
 
   /**
-   * Logs a warning for each setting that delays or prevents a failover.
+   * Checks the configuration, and logs a warning for each setting that delays or prevents a
+   * failover.
    *
-   * @throws IllegalArgumentException if a setting is invalid or unsafe, or there is no provider
+   * @throws IllegalArgumentException if a setting is invalid or unsafe, or if no downing provider
+   *     is configured
    */
   public static void run(Config config) {
     warnings(config).forEach(LOG::warn);
@@ -111,7 +121,8 @@ public final class DowningConfigCheck {
               + " nodes from the replicas. Use include classpath(\"pekko-raft\"), and do"
               + " not set the key.");
     }
-    // A temporary store belongs to a test, which needs no failover of its single replica.
+    // Do not warn if the data directory is temporary, because the store then belongs to a test,
+    // which needs no failover of its single replica.
     if (config.getInt("pekko-raft.placement.replicas") < 3
         && !config.getBoolean(DataDirectory.TEMPORARY)) {
       warnings.add(
@@ -123,7 +134,11 @@ public final class DowningConfigCheck {
     return warnings;
   }
 
-  /** The shard coordinator is a singleton, and by default inherits the setting of all others. */
+  /**
+   * Returns a warning if cluster singletons or the shard coordinator are configured to use a lease.
+   * At most one warning is returned, because the shard coordinator is a singleton and by default
+   * inherits the general singleton setting.
+   */
   private static List<String> singletonLeaseWarnings(Config cluster) {
     return Stream.of("singleton.use-lease", "sharding.coordinator-singleton.use-lease")
         .filter(key -> hasLease(cluster, key))

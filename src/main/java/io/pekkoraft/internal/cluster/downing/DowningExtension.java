@@ -11,7 +11,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Connects the downing provider, which Pekko starts first, with the rest of the node. Thread-safe.
+ * Connects the downing provider with the rest of the node. Pekko starts the provider before the
+ * placement (which assigns replicas to nodes) exists, so the placement cannot be passed to the
+ * provider's constructor. The node registers the placement here once it has started. In the other
+ * direction, the extension exposes the remaining time of this node's member lease for monitoring.
+ * This class is thread-safe.
  */
 public final class DowningExtension implements Extension {
   private static final ExtensionKey<DowningExtension> ID =
@@ -38,7 +42,11 @@ public final class DowningExtension implements Extension {
     return Optional.ofNullable(placement.getNow(null));
   }
 
-  /** Empty until this node has had a lease, and with another provider. */
+  /**
+   * Returns the remaining time of this node's member lease, which is the node's right to stay in
+   * the Pekko Cluster. The result is empty until a quorum has granted the first lease, and always
+   * empty if the application uses a different downing provider.
+   */
   public Optional<Duration> remainingLease() {
     return remainingLease;
   }
@@ -47,7 +55,10 @@ public final class DowningExtension implements Extension {
     remainingLease = latest;
   }
 
-  /** The number of members that this cluster has evicted for a failure so far. */
+  /**
+   * Returns the number of members that this cluster has evicted (ordered to leave) because of a
+   * failure so far, or empty if this node has no placement table yet.
+   */
   public Optional<Long> evictionCount() {
     return placement()
         .flatMap(started -> started.known().table())

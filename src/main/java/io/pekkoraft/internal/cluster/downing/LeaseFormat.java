@@ -6,7 +6,10 @@ import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Serializes a {@link LeaseMessage} as JSON. */
+/**
+ * Serializes and deserializes a {@link LeaseMessage} as JSON. The nodes exchange these messages to
+ * renew their right to stay in the Pekko Cluster.
+ */
 final class LeaseFormat {
   private static final ObjectMapper JSON =
       new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);

@@ -33,7 +33,8 @@ record PekkoMembers(Cluster cluster) implements ClusterMembers {
   @Override
   public List<MemberState> states() {
     var state = cluster.state();
-    // Pekko can't compare the ages of members in different data centers.
+    // Consider only the members of this data center, because Pekko cannot compare the ages of
+    // members in different data centers.
     return StreamSupport.stream(state.getMembers().spliterator(), false)
         .filter(member -> member.dataCenter().equals(cluster.selfDataCenter()))
         .sorted(Member.ageOrdering())

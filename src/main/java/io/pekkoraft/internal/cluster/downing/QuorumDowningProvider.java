@@ -7,7 +7,11 @@ import org.apache.pekko.cluster.DowningProvider;
 import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
-/** The downing provider of the includes {@code pekko-raft-cluster} and {@code pekko-raft}. */
+/**
+ * A downing provider for Pekko Cluster that lets a Raft quorum decide which members stay in the
+ * cluster. The configuration files {@code pekko-raft-cluster} and {@code pekko-raft} select this
+ * provider. It starts a {@link DowningActor}; see {@code DowningNode} for the algorithm.
+ */
 public final class QuorumDowningProvider extends DowningProvider {
   private final ActorSystem system;
 
@@ -15,7 +19,10 @@ public final class QuorumDowningProvider extends DowningProvider {
     this.system = system;
   }
 
-  /** Zero by default, because a member has stopped before it is downed. */
+  /**
+   * Returns {@code pekko.cluster.down-removal-margin}, which is zero by default. No margin is
+   * needed, because this provider downs a member only after the member has stopped.
+   */
   @Override
   public FiniteDuration downRemovalMargin() {
     return Cluster.get(system).settings().DownRemovalMargin();

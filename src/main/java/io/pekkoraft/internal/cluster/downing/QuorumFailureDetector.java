@@ -8,12 +8,22 @@ import java.util.WeakHashMap;
 import org.apache.pekko.event.EventStream;
 
 /**
- * Pekko's failure detector for one member, unless a quorum knows better. Pekko removes a downed
- * member only when it is also unreachable, which heartbeats alone show after about 5 s. With
- * another downing provider, nothing overrides Pekko's verdict.
+ * A failure detector for one cluster member, whose verdict the downing provider can override.
+ * Without an override, it behaves like Pekko's standard detector.
+ *
+ * <p>Pekko removes a downed member only when the member is also unreachable, and heartbeats alone
+ * take about 5 seconds to show that. When a Raft quorum has established that the member has
+ * stopped, {@link QuorumDowningProvider} reports the member as unavailable immediately, which
+ * speeds up the failover. The provider also reports an exiting member as available while that
+ * member may still be running. With a different downing provider, nothing overrides Pekko's
+ * verdict.
  */
 public final class QuorumFailureDetector extends AddressedFailureDetector {
-  /** A detector gets only the event stream of its actor system, so it can't use an extension. */
+  /**
+   * The overridden availability of members by address, for each actor system. The map is static and
+   * keyed by the event stream, because Pekko passes a detector only the event stream of its actor
+   * system, so the detector cannot use an extension.
+   */
   private static final Map<EventStream, Map<String, Boolean>> OVERRIDES =
       Collections.synchronizedMap(new WeakHashMap<>());
 

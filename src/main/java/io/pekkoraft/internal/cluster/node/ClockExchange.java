@@ -24,10 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the storing nodes for their wall clocks once a second, passes the replies to this node's
- * {@link ClusterClock}, and logs when a fault of the clock begins or ends. The requests bypass
- * Raft, so they need no leader. They also carry the {@link LogicalClock}, so even an idle node
- * knows how far the offsets are.
+ * Collects the wall-clock readings of other nodes, so that this node's {@link ClusterClock} can
+ * check its own time against a majority. Once a second, this class requests the time from each
+ * <em>time source</em> (a node with a data directory) and passes the responses to the cluster
+ * clock. It also answers the requests of other nodes, and logs when a clock fault appears or
+ * clears.
+ *
+ * <p>The requests bypass Raft, so they need no leader. The messages also carry the {@link
+ * LogicalClock}, from which event offsets are derived, so even an idle node learns how far the
+ * offsets have advanced.
  */
 final class ClockExchange {
   private static final Logger LOG = LoggerFactory.getLogger(ClockExchange.class);
@@ -36,8 +41,9 @@ final class ClockExchange {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * Applies until the clock is initialized, for which writers wait, and for {@link #URGENT_PERIOD}
-   * after it has lost its majority.
+   * The shorter request interval that applies until the cluster clock is initialized, because
+   * writes to the event store wait for that. It also applies for {@link #URGENT_PERIOD} after the
+   * clock has lost its majority of agreeing time sources.
    */
   private static final Duration URGENT_INTERVAL = Duration.ofMillis(50);
 
@@ -47,10 +53,16 @@ final class ClockExchange {
   private final Placement placement;
   private final ClusterClock clock;
 
-  /** Empty in a single JVM, which has no other node to ask. */
+  /**
+   * The channel for requests to other nodes. It is empty if the node runs without Pekko Cluster,
+   * because there is then no other node to ask.
+   */
   private final Optional<ClockedCalls> calls;
 
-  /** The sources whose reply is outstanding. Each gets one request at a time. */
+  /**
+   * The names of the time sources to which a request is in flight. At most one request is in flight
+   * for each source.
+   */
   private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
   private volatile ClockStatus.Fault loggedFault = ClockStatus.Fault.NONE;
@@ -88,7 +100,7 @@ final class ClockExchange {
             this::tick,
             RaftDispatchers.peers(system));
     if (timer.isCancelled()) {
-      return; // The actor system terminates.
+      return; // The actor system is terminating.
     }
 
     if (placement instanceof ClusterPlacement cluster) {
@@ -98,8 +110,9 @@ final class ClockExchange {
   }
 
   /**
-   * Takes the time sources from the placement table, and asks each. A node counts once, even if the
-   * table has both its old and its new data directory.
+   * Determines the time sources from the placement table, which lists the data directories of all
+   * nodes, and requests the time from each source. A node counts as one source, even if the table
+   * lists both its old and its new data directory.
    */
   private void askSources(PlacementTable table, Optional<Integer> ownDataDir) {
     var others = new HashMap<String, Optional<Address>>();
@@ -120,9 +133,11 @@ final class ClockExchange {
   }
 
   /**
-   * Whether a node, such as a finished batch job, no longer counts as a time source. Otherwise
-   * three finished jobs beside three running nodes would leave no majority. A node that this one
-   * has never seen still counts, or the first nodes to start could agree on a wrong time.
+   * Returns true if the node of {@code dataDir} has stopped and holds no replicas, as is typical
+   * for a finished batch job. Such a node no longer counts as a time source, because three finished
+   * jobs beside three running nodes would otherwise leave no majority. A node that this node has
+   * never seen still counts, because otherwise the first nodes to start could agree on a wrong
+   * time.
    */
   private boolean hasLeftWithoutReplicas(PlacementTable table, int dataDir) {
     var node = placement.roster().get(table.dataDirs().get(dataDir).node());

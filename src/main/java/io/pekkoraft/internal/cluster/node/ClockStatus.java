@@ -9,29 +9,42 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What a node reports about its own clock, for the status, the log and the metrics.
+ * What a node reports about its own clock, for the cluster status, the log and the metrics. The
+ * values come from the node's {@link ClusterClock}, which compares the wall clock with the clocks
+ * of the storing nodes (the nodes with a data directory). The time on which a majority of them
+ * agrees is the <em>cluster time</em>. The <em>baseline time</em> is the cluster time without its
+ * recent jumps.
  *
- * @param skewMillis by how much its wall clock is ahead of the baseline time of its {@link
- *     ClusterClock}
+ * @param skewMillis the amount by which the node's wall clock is ahead of the baseline time;
+ *     negative if the wall clock is behind
+ * @param isTrusted true if a majority agrees on a cluster time, and that time matches the baseline
+ *     time
  */
 public record ClockStatus(
     Fault fault, long skewMillis, @JsonProperty("isCertain") boolean isTrusted) {
-  /** How long a majority may be missing without a warning, as it is during a start. */
+  /**
+   * How long the node may be without a majority that agrees on the time before a fault is reported.
+   * A short period without a majority is normal while the nodes start.
+   */
   private static final Duration WARN_AFTER = Duration.ofSeconds(30);
 
-  /** What is wrong with the time of a node. */
+  /** The kinds of fault that the time of a node can have. */
   public enum Fault {
     NONE,
 
     /**
-     * This node's wall clock is wrong. The node uses the time of the majority, which is trusted.
+     * This node's wall clock differs from the clocks of the majority. The node uses the time of the
+     * majority, which is trusted.
      */
     OUTVOTED,
 
-    /** The cluster time has jumped, and has not settled yet. */
+    /**
+     * The time on which the majority agrees has jumped, and the new time has not lasted long enough
+     * to be trusted.
+     */
     JUMPED,
 
-    /** No majority of the storing nodes agrees on a time. */
+    /** No majority of the nodes with a data directory agrees on a time. */
     UNCONFIRMED
   }
 

@@ -12,11 +12,13 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Refuses settings that are half for a cluster and half for one JVM. A job that switches the
- * cluster off, as it could with a database, would get an empty store of its own. An application
- * that has no cluster would wait for one forever.
+ * Rejects a configuration that is partly for a Pekko Cluster and partly for a single JVM. For
+ * example, a batch job might reuse the cluster's configuration and switch Pekko Cluster off, as it
+ * could with an external database. The job would then silently use an empty event store of its own.
+ * Conversely, an application that has cluster settings but no cluster to join would wait forever.
  *
- * <p>The check precedes the first file, because a data directory keeps its mode.
+ * <p>The check must run before the first file is created, because a data directory permanently
+ * keeps the mode (cluster or single JVM) in which it was created.
  */
 final class ClusterModeCheck {
   private static final String PROVIDER = "pekko.actor.provider";
@@ -26,7 +28,10 @@ final class ClusterModeCheck {
   private ClusterModeCheck() {}
 
   /**
-   * @throws IllegalArgumentException that says what to write for each of the two modes
+   * Checks that the configuration is consistent with either cluster mode or single-JVM mode.
+   *
+   * @throws IllegalArgumentException if the configuration mixes the modes. The message explains how
+   *     to configure each mode
    */
   static void run(ActorSystem<?> system) {
     var config = system.settings().config();
@@ -40,7 +45,10 @@ final class ClusterModeCheck {
     }
   }
 
-  /** Whether the store is temporary and meant to be alone, as with {@code pekko-raft-test}. */
+  /**
+   * Returns true if the store is temporary and is meant to run on a single node, as with the
+   * configuration file {@code pekko-raft-test}.
+   */
   private static boolean isTestStore(Config config) {
     return config.getBoolean(DataDirectory.TEMPORARY)
         && config.getInt("pekko-raft.placement.replicas") == 1
@@ -70,7 +78,13 @@ final class ClusterModeCheck {
     }
   }
 
-  /** A join in code can't be foreseen, but such an application has chosen the provider itself. */
+  /**
+   * Rejects the configuration if it makes this JVM a cluster node, but the node has no seed nodes,
+   * no Cluster Bootstrap and no saved placement table with which to find the cluster. The check
+   * cannot detect that an application will join in its code. It therefore applies only if the actor
+   * provider comes from the library's configuration file, and an application that joins in its code
+   * must set the provider itself.
+   */
   private static void requireWayToJoin(ActorSystem<?> system) {
     var config = system.settings().config();
     if (IncludedConfigs.isFromClusterInclude(config, PROVIDER)

@@ -25,13 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a node that runs Raft groups on a Pekko Cluster: the placement of replicas, the
- * downing provider, the exchange of clock readings, and their health checks. Without Pekko Cluster,
- * the placement runs one replica of each group in this actor system. Thread-safe.
+ * The part of a node that runs Raft groups on a Pekko Cluster. This class starts and connects the
+ * placement (which assigns the replicas of each group to nodes), the downing provider, the exchange
+ * of clock readings, and their health checks. Without Pekko Cluster, the placement runs one replica
+ * of each group in this actor system. This class is thread-safe.
  *
- * <p>A cluster node needs no event store. If the application has the journal, the store attaches to
- * the node between the constructor and {@link #startPeers}. A peer reports its election only once,
- * so everything that follows the leaders must be listening before the peers start.
+ * <p>A cluster node does not need an event store. If the application uses the replicated journal,
+ * the event store attaches to the node between the constructor and {@link #startPeers}. A peer (a
+ * member of a Raft group) reports its election only once, so every component that tracks the
+ * leaders must be listening before the peers start.
  */
 public final class ClusterNode {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
@@ -40,20 +42,30 @@ public final class ClusterNode {
   /** The name under which the health checks list the state of the placement. */
   private static final String HEALTH_CHECK = "placement";
 
-  /** How long the start waits for the next event group to answer. */
+  /**
+   * The maximum time that the startup waits for one more of the event store's Raft groups to
+   * respond. If no further group responds within this time, the startup completes without the
+   * remaining groups.
+   */
   private static final Duration START_PATIENCE = Duration.ofSeconds(10);
 
   private final ActorSystem<?> system;
   private final Placement placement;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
 
-  /** Lets {@code ClusterRaft} find the machine groups, after the peers have started. */
+  /**
+   * The extension through which {@code ClusterRaft} finds the machine groups (the Raft groups that
+   * run the application's state machines). The field is set after the peers have started.
+   */
   private static final class Started implements Extension {
     volatile Optional<MachineGroups> machines = Optional.empty();
   }
 
   /**
-   * @param placement has opened this node's data directory, but has not started its peers
+   * Creates the node without starting its peers.
+   *
+   * @param placement the placement, which has opened this node's data directory but has not started
+   *     its peers
    */
   public ClusterNode(ActorSystem<?> system, Placement placement) {
     this.system = system;
@@ -61,7 +73,8 @@ public final class ClusterNode {
   }
 
   /**
-   * Checks the settings for Pekko Cluster. Call it before the first file is created.
+   * Checks the settings for Pekko Cluster. Call this method before the first file is created in the
+   * data directory.
    *
    * @param isReal false in a simulation, which has no real Pekko Cluster to join
    * @throws IllegalArgumentException if a setting is invalid or unsafe
@@ -77,7 +90,10 @@ public final class ClusterNode {
   }
 
   /**
-   * A starting node can't know whether there are others, but of two data centers, one has a name.
+   * Rejects any data center name other than the default, because Pekko's multi-data-center clusters
+   * are not supported. A starting node cannot determine whether other data centers exist. Checking
+   * its own name is sufficient, because of any two data centers, at least one does not have the
+   * default name.
    */
   private static void requireDefaultDataCenter(ActorSystem<?> system) {
     var key = "pekko.cluster.multi-data-center.self-data-center";
@@ -93,12 +109,15 @@ public final class ClusterNode {
     }
   }
 
-  /** The machine groups of an actor system, or empty if it has not started a node. */
+  /**
+   * Returns the machine groups (the Raft groups that {@code ClusterRaft} runs) of an actor system,
+   * or empty if the actor system has not started a node.
+   */
   public static Optional<MachineGroups> machinesOf(ActorSystem<?> system) {
     return STARTED.apply(system).machines;
   }
 
-  /** Starts the peers of this node, and the services that need them. Call it once. */
+  /** Starts the peers of this node, and the services that need them. Call this method once. */
   public void startPeers() {
     ClockExchange.start(system, placement);
     placement.start();
@@ -109,10 +128,11 @@ public final class ClusterNode {
   }
 
   /**
-   * Lets the health checks and {@link #ready} follow the placement. Call it once, when the whole
-   * node has been built.
+   * Makes the health checks and {@link #ready} reflect the state of the placement. Call this method
+   * once, when the whole node has been built.
    *
-   * @param furtherProblems why the node is not ready although the placement has no problem
+   * @param furtherProblems returns additional reasons why the node is not ready. It is called only
+   *     when the placement reports no problem
    */
   public void observeStart(Supplier<List<Problem>> furtherProblems) {
     Health.get(system)
@@ -149,8 +169,10 @@ public final class ClusterNode {
   }
 
   /**
-   * A group without a quorum must not keep the application from serving the others, or its
-   * recovery.
+   * Returns a stage that completes when all of the event store's Raft groups have responded, or
+   * when no further group has responded for {@link #START_PATIENCE}. The wait is limited because a
+   * group without a quorum must not prevent the application from serving the other groups, or from
+   * recovering that group.
    */
   private CompletionStage<Done> whenGroupsAnswer() {
     var groups = placement.groups();
@@ -187,22 +209,27 @@ public final class ClusterNode {
     RaftDispatchers.clients(system).execute(() -> ready.completeExceptionally(reason));
   }
 
-  /** Keeps the health checks from passing before the node is built. */
+  /**
+   * Registers a problem that makes the startup and readiness checks fail until the node has been
+   * built.
+   */
   public static void reportStarting(ActorSystem<?> system) {
     var problem = Problem.notStarted("This node is starting.");
     Health.get(system).require(HEALTH_CHECK, () -> List.of(problem));
   }
 
-  /** Makes the health checks fail with the reason why the node could not be built. */
+  /** Makes the startup and readiness checks fail with the reason why the node could not start. */
   public static void reportFailure(ActorSystem<?> system, Throwable reason) {
     var problem = Problem.notStarted("This node can't start.").withAdvice("" + reason.getMessage());
     Health.get(system).require(HEALTH_CHECK, () -> List.of(problem));
   }
 
   /**
-   * Completes when this node has opened its data directory, if it has one, and the leader of each
-   * event group has answered it, or no further one has for {@link #START_PATIENCE}. Fails with an
-   * {@link IllegalStateException} if this node must not use the groups. Callbacks may block.
+   * Returns a stage that completes when this node has started. That is the case when the node has
+   * opened its data directory (if it has one), and either the leader of each of the event store's
+   * Raft groups has responded, or no further leader has responded for {@link #START_PATIENCE}. The
+   * stage fails with an {@link IllegalStateException} if this node must not use the groups.
+   * Callbacks on the stage are allowed to block.
    */
   public CompletionStage<Done> ready() {
     return ready;

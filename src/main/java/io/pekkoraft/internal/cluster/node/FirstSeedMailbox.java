@@ -12,9 +12,14 @@ import org.apache.pekko.dispatch.UnboundedMailbox;
 import scala.Option;
 
 /**
- * The mailbox of the actor with which Pekko's first seed node founds a cluster. Pekko starts that
- * actor before it loads any extension, and it may be done after one round trip. So where the {@link
- * RejoinGuard} is going to replace the actor, this mailbox keeps it idle until then.
+ * The mailbox of the internal Pekko actor with which the first seed node forms a new cluster if no
+ * other seed node reports an existing cluster.
+ *
+ * <p>{@link RejoinGuard} replaces that actor with an actor that only joins, so that a restarted
+ * first seed node cannot form a second cluster. However, Pekko starts the actor before it loads any
+ * extension, and the actor may form a cluster after a single round trip. If {@link RejoinGuard} is
+ * going to replace the actor, this mailbox therefore discards all of the actor's messages, which
+ * keeps it idle until then. Otherwise this is an ordinary unbounded mailbox.
  */
 public final class FirstSeedMailbox implements MailboxType {
   public FirstSeedMailbox(ActorSystem.Settings settings, Config config) {}

@@ -7,8 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the hooks that depend on private names of Pekko, which any release may change. {@link
- * RejoinGuard} checks its own, earlier.
+ * Checks at startup that the library's hooks into Pekko's internals are in effect. The hooks, such
+ * as a custom mailbox for one of Pekko's own actors, depend on private names that any Pekko release
+ * may change. Without this check, such a change would silently disable a hook. {@link RejoinGuard}
+ * checks its own hook earlier in the startup.
  */
 public final class PekkoHooks {
   private static final Logger LOG = LoggerFactory.getLogger(PekkoHooks.class);
@@ -16,7 +18,7 @@ public final class PekkoHooks {
   private PekkoHooks() {}
 
   /**
-   * Blocks until Pekko has started its actors.
+   * Checks the hooks. This method blocks until Pekko has started the affected actors.
    *
    * @throws IllegalStateException if a hook that the node needs has no effect
    */

@@ -11,13 +11,24 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Keeps a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
- * before the placement has started. With the downing provider of another library, it does nothing.
+ * Prevents a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
+ * before the placement has started.
+ *
+ * <p>Pekko's first seed node forms a new cluster if no other seed node responds. If that node
+ * restarts during a network partition, there would be two clusters, and an entity could run in
+ * both. With this library's downing provider, the placement (the component that assigns replicas to
+ * nodes) decides instead when a cluster is formed. This class therefore makes the first seed node
+ * only join the other seed nodes. It also restricts Cluster Bootstrap to joining if the node has
+ * saved a placement table in an earlier run. With a different downing provider, this class does
+ * nothing.
  */
 public final class RejoinGuard {
   private RejoinGuard() {}
 
-  /** Call it before any other extension is loaded. */
+  /**
+   * Restricts the ways in which this node can form a Pekko Cluster. Call this method before any
+   * other extension is loaded.
+   */
   public static void run(ExtendedActorSystem classic) {
     var system = Adapter.toTyped(classic);
     if (!isDecidedByQuorum(system)) {
@@ -25,7 +36,9 @@ public final class RejoinGuard {
     }
     var cluster = PekkoCluster.of(system, "");
     if (restrictsFirstSeed(system)) {
-      // This also lets Pekko's own join go first. As the second, its actor would have another name.
+      // Wait until Pekko has created its join actor with the FirstSeedMailbox. The wait also
+      // ensures that Pekko's own join runs before the join below. If Pekko's join ran second, its
+      // actor would have a different name, and the mailbox is assigned by name.
       MailboxHooks.require(
           classic, FirstSeedMailbox.class, "this node could form a second cluster");
       cluster.join(cluster.seedNodes().stream().skip(1).toList());
@@ -33,13 +46,20 @@ public final class RejoinGuard {
     cluster.restrictBootstrap(ClusterPlacement.hasSavedTable(system));
   }
 
-  /** Whether this is the first of several seed nodes, but Pekko must not found a cluster on it. */
+  /**
+   * Returns true if this node is the first of several seed nodes, and Pekko must be prevented from
+   * forming a new cluster on it.
+   */
   static boolean restrictsFirstSeed(ActorSystem<?> system) {
     var seeds = PekkoCluster.of(system, "").seedNodes();
     return isDecidedByQuorum(system) && seeds.size() > 1 && seeds.get(0).equals(system.address());
   }
 
-  /** Whether the placement decides when this node founds a cluster, instead of Pekko. */
+  /**
+   * Returns true if the placement, instead of Pekko, decides when this node forms a new cluster.
+   * That is the case on a cluster node that uses this library's downing provider, unless it runs
+   * with Pekko's persistence plugins for tests.
+   */
   static boolean isDecidedByQuorum(ActorSystem<?> system) {
     return Placement.isClusterNode(system)
         && !TestPlugins.areUsedBy(system)

@@ -27,13 +27,19 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The machine groups of a Pekko Cluster. A node only reports which machines it has. The {@link
- * MachinePlanner} then founds and places their groups.
+ * Implements {@link MachineGroups} for a node of a Pekko Cluster. A machine group is a Raft group
+ * that runs one of the application's state machines (a "machine") on nodes that the library
+ * chooses.
+ *
+ * <p>{@link #init} does not create a group by itself. It only registers the machine on this node,
+ * which then reports the machine to the other nodes. When enough nodes have reported it, the {@link
+ * MachinePlanner} bootstraps the group and assigns its replicas to nodes.
  */
 final class ClusterMachineGroups implements MachineGroups {
   /**
-   * How long after its start a node waits for the machine of a replica before it is ready without
-   * it. A release that no longer has the machine would otherwise never roll out.
+   * How long after its start a node stays not ready while it holds a replica whose state machine
+   * the application has not initialized. Without this limit, an application release that no longer
+   * uses the state machine would never become ready, and its rollout would stall.
    */
   private static final Duration INIT_PATIENCE = Duration.ofMinutes(1);
 
@@ -62,7 +68,8 @@ final class ClusterMachineGroups implements MachineGroups {
     if (!GroupNames.get(system).takeForMachineGroup(name)) {
       throw MachineChecks.nameOfPlainGroup(name);
     }
-    groups.of(name); // Tells the transport where the peers of this group are.
+    // Creating the group's client also tells the transport how to locate the group's peers.
+    groups.of(name);
     known.machines().add(name, checked);
     return InternalGroups.placed(system, name, settings, () -> whyClosed(name));
   }
@@ -101,7 +108,10 @@ final class ClusterMachineGroups implements MachineGroups {
         : CompletableFuture.failedStage(MachineChecks.inUse(name, users));
   }
 
-  /** This node, and those that it reaches. */
+  /**
+   * Returns the latest reports of this node and of the reachable nodes that share its placement
+   * table.
+   */
   private Stream<NodeReport> nodes() {
     return known.directory().stream().flatMap(directory -> directory.sharingTable().stream());
   }
@@ -130,7 +140,12 @@ final class ClusterMachineGroups implements MachineGroups {
         .toList();
   }
 
-  /** A rolling restart must not stop the next replica of a group before this one has started. */
+  /**
+   * Returns a problem for each serving machine group that has a replica on this node and whose
+   * state machine is initialized on other nodes, but not yet on this node. The replica cannot start
+   * without the state machine, and a rolling restart must not stop the group's next replica before
+   * this replica has started. The result is always empty after {@link #INIT_PATIENCE}.
+   */
   @Override
   public List<Problem> readinessProblems() {
     if (SystemClock.of(system).nanoTime() - startedAtNanos > INIT_PATIENCE.toNanos()) {

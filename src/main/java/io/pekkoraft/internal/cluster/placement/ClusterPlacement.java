@@ -40,8 +40,14 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Distributes the machine groups and the event groups over the data directories of a Pekko Cluster.
- * Each node runs the peers that the placement table assigns to its directory.
+ * Implements {@link Placement} for a node of a Pekko Cluster. The replicas of the event groups and
+ * machine groups are distributed over the data directories of the nodes, and each node runs the
+ * replicas that the {@link PlacementTable} assigns to its own directory. The table is itself
+ * replicated by a Raft group, the placement group.
+ *
+ * <p>This class creates and connects the components. The {@link PlacementActor} does the work on
+ * each node and publishes its state in a {@link KnownPlacement}, from which most methods of this
+ * class read.
  */
 public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;
@@ -53,15 +59,18 @@ public final class ClusterPlacement implements Placement {
   private final PekkoCluster cluster;
   private final MachineGroups machines;
 
-  /** Empty on a node without a data directory. */
+  /** This node's data directory, or empty if the node stores no replicas. */
   private final Optional<OwnDataDir> ownDataDir;
 
   private volatile Optional<PlacementOperations> operations = Optional.empty();
 
   /**
-   * @throws IllegalArgumentException when a setting is invalid
-   * @throws java.io.UncheckedIOException when the data directory can't be read or written
-   * @throws IllegalStateException when a file in that directory is damaged
+   * Checks the settings and loads this node's data directory, if it has one. No replica runs until
+   * {@link #start} is called.
+   *
+   * @throws IllegalArgumentException if a setting is invalid
+   * @throws java.io.UncheckedIOException if the data directory cannot be read or written
+   * @throws IllegalStateException if a file in the data directory is corrupt
    */
   public ClusterPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this(
@@ -72,7 +81,11 @@ public final class ClusterPlacement implements Placement {
     OrderlyLeave.register(system);
   }
 
-  /** For simulations. */
+  /**
+   * Creates a placement with the given view of Pekko Cluster and the given storage, so that a
+   * simulation can substitute its own models. {@code directory} is empty for a node without a data
+   * directory.
+   */
   public ClusterPlacement(
       ActorSystem<?> system,
       Placement.Setup setup,
@@ -116,14 +129,20 @@ public final class ClusterPlacement implements Placement {
     return PekkoCluster.of(system, configOf(system).getString("placement.role"));
   }
 
-  /** Empty on a node without a data directory. */
+  /**
+   * Returns the path of the subdirectory in which this node saves the placement table, or empty if
+   * the node has no data directory.
+   */
   private static Optional<String> placementDirectory(ActorSystem<?> system) {
     return Placement.hasDataDir(system)
         ? Optional.of(PlacementSettings.directoryOf(configOf(system)))
         : Optional.empty();
   }
 
-  /** Whether this node has a data directory that has saved a placement table. Starts nothing. */
+  /**
+   * Returns true if this node has a data directory that contains a saved placement table. The check
+   * does not start any component or create any file.
+   */
   public static boolean hasSavedTable(ActorSystem<?> system) {
     return placementDirectory(system).filter(PlacementFiles::hasTable).isPresent();
   }
@@ -131,7 +150,8 @@ public final class ClusterPlacement implements Placement {
   @Override
   public void start() {
     IntStream.range(0, setup.groups()).forEach(this::group);
-    groups.of(PlacementTable.GROUP); // Tells the transport where the peers of this group are.
+    // Creating the group's client also tells the transport how to locate the group's peers.
+    groups.of(PlacementTable.GROUP);
     var actor =
         system.systemActorOf(
             PlacementActor.create(
@@ -245,7 +265,8 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public Optional<Address> nodeOf(PeerId peer) {
-    // Another process at the same address may have another data directory.
+    // Omit the address if the process that had the peer's data directory has exited, because a new
+    // process at the same address may have a different data directory.
     return knownPlacement
         .ownerOf(peer)
         .filter(owner -> !node.hasEnded(owner.address(), owner.uid()))
@@ -323,7 +344,11 @@ public final class ClusterPlacement implements Placement {
         : Optional.empty();
   }
 
-  /** The placement group needs all of its founders to form. */
+  /**
+   * Returns a readiness problem while this node's placement table has version 0, which means that
+   * the placement group has not committed its first table yet. The problem lists the nodes of the
+   * group's founding members, because all of them must start before the group can form.
+   */
   private Optional<Problem> notFormedProblem() {
     return knownPlacement
         .table()

@@ -6,8 +6,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Shows and raises the active format version. All nodes write that version, whichever release they
- * run, so a release can be rolled back until its upgrade is finalized. Thread-safe.
+ * Reports and raises the active format version, which is the version of the formats in which the
+ * nodes store and send data. Thread-safe.
+ *
+ * <p>All nodes write the active version, whichever release of the library they run. An operator can
+ * therefore roll back to the previous release until {@link #finalizeUpgrade} has activated the
+ * newer format. The active version is stored in the {@link PlacementTable}.
  */
 public final class FormatUpgrade {
   private final PlacementGroup group;
@@ -23,7 +27,11 @@ public final class FormatUpgrade {
     this.applyLocally = applyLocally;
   }
 
-  /** Needs a quorum of the placement group, so that it never promises a rollback too late. */
+  /**
+   * Returns the active format version and the versions that the nodes support. The method reads the
+   * table from the placement group, and so needs a quorum of that group. An outdated local copy of
+   * the table could suggest that a rollback is still possible after the upgrade has been finalized.
+   */
   public CompletionStage<UpgradeStatus> status() {
     return group
         .read()
@@ -31,8 +39,9 @@ public final class FormatUpgrade {
   }
 
   /**
-   * Activates the {@link UpgradeStatus#target}, or fails with an {@link IllegalArgumentException}
-   * that names the {@link UpgradeStatus#obstacle}. It may be repeated.
+   * Makes the {@link UpgradeStatus#target} the active format version, and returns the new status.
+   * If there is an {@link UpgradeStatus#obstacle}, nothing is changed, and the result fails with an
+   * {@link IllegalArgumentException} that describes the obstacle. It is safe to repeat the call.
    */
   public CompletionStage<UpgradeStatus> finalizeUpgrade() {
     return group

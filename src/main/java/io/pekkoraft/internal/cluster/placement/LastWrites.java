@@ -16,17 +16,24 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Finds the time of the last committed write in a replica's log, on any node and without a leader.
+ * Finds the time of the last committed write in the log of a replica, which may be on this node or
+ * on another. The lookup works while the replica's group has no leader.
+ *
+ * <p>{@link RecoveryOperations} puts this time into the plan for a loss-of-quorum recovery, so that
+ * the operator can see how recent the data of the surviving replica is.
  */
 record LastWrites(
     ActorSystem<?> system, RaftNode node, Function<PeerDetails, Optional<Long>> timeOf) {
   private static final String SERVICE = "raft-last-write/1";
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** How many entries at the end of the log are searched. */
+  /** The number of entries at the end of the log that are searched for a committed write. */
   private static final int ENTRIES = 256;
 
-  /** A request is the text {@code group/peer}. The reply is a time, or empty. */
+  /**
+   * Registers the service that answers lookups from other nodes. A request is the text {@code
+   * group/peer}. The response is an ISO-8601 instant, or an empty text if no write was found.
+   */
   void serve() {
     node.serve(SERVICE, (content, timeout) -> answer(content));
   }
@@ -39,7 +46,11 @@ record LastWrites(
         .thenApply(time -> StatusReply.success(time.getBytes(UTF_8)));
   }
 
-  /** Empty if the end of the log has no such write, or the node does not answer. Never fails. */
+  /**
+   * Returns the time of the last committed write in the log of the given peer. The result is empty
+   * if the last {@link #ENTRIES} log entries contain no such write, or if the peer's node does not
+   * respond. The future never fails.
+   */
   CompletableFuture<Optional<Instant>> of(String group, PeerId peer) {
     var request = (group + "/" + peer).getBytes(UTF_8);
     return CompletableFuture.completedFuture(node.nodeOf(group, peer).orElse(node.address()))

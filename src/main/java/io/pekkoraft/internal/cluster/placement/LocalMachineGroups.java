@@ -37,8 +37,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The machine groups of an application without a cluster. Each has one replica. The placement table
- * lists them, so that a backup misses none, and a restore can place them on a cluster.
+ * Implements {@link MachineGroups} for an application that runs without Pekko Cluster. Each machine
+ * group (a Raft group that runs one of the application's state machines) has a single replica in
+ * this actor system.
+ *
+ * <p>Although there are no nodes to choose from, the groups are listed in the placement table. A
+ * backup uses that list to find all groups, and a restore can then place them on a cluster.
  */
 final class LocalMachineGroups implements MachineGroups {
   private static final Logger LOG = LoggerFactory.getLogger(LocalMachineGroups.class);
@@ -50,11 +54,17 @@ final class LocalMachineGroups implements MachineGroups {
   private final LocalReplicas replicas;
   private final ConcurrentNavigableMap<String, MachineState> states = new ConcurrentSkipListMap<>();
 
-  /** Completes when all changes so far have ended. Each change waits for the one before it. */
+  /**
+   * Completes when all group starts and deletions requested so far have finished. Each new change
+   * waits for this stage and replaces it, so the changes run one at a time.
+   */
   private final AtomicReference<CompletionStage<?>> lastChange;
 
   /**
-   * @param stored completes with the table once the placement group has one
+   * Creates the machine groups of this actor system. No group starts before the placement table is
+   * available.
+   *
+   * @param stored completes with the placement table once the placement group has stored it
    */
   LocalMachineGroups(
       ActorSystem<?> system,
@@ -68,7 +78,8 @@ final class LocalMachineGroups implements MachineGroups {
   }
 
   /**
-   * Completes when {@link #states} has the groups of the stored table. Call it before any change.
+   * Returns a stage that completes when {@link #states} contains the groups of the stored placement
+   * table. Call this method before any call of {@link #init} or {@link #delete}.
    */
   CompletionStage<?> loaded() {
     return lastChange.get();
@@ -160,7 +171,10 @@ final class LocalMachineGroups implements MachineGroups {
         () -> states.containsKey(name) ? erase(name) : CompletableFuture.completedStage(false));
   }
 
-  /** The table goes last, so that a deletion that a crash has interrupted can be repeated. */
+  /**
+   * Stops the group's replica, deletes its data, and removes the group from the placement table.
+   * The table is changed last, so that the deletion can be repeated if a crash interrupts it.
+   */
   private CompletionStage<Boolean> erase(String name) {
     return replicas
         .stop(DATA_DIR, name)

@@ -31,14 +31,22 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Runs one replica of each event group in this actor system: more would share its disk, and protect
- * nothing. The placement group only stores the number of groups and the format version.
+ * Implements {@link Placement} for an application that runs without Pekko Cluster. Each group has
+ * one replica in this actor system, because further replicas would share the same disk and add no
+ * protection.
+ *
+ * <p>The placement group (the Raft group that stores the {@link PlacementTable}) still runs, but
+ * its table assigns no replicas to nodes. The table only records the number of event groups, the
+ * active format version and the machine groups.
  */
 public final class LocalPlacement implements Placement {
 
   public static final PeerId PEER = peer(1);
 
-  /** The setting with which the library's tests get elections without a cluster. */
+  /**
+   * The setting with which the library's own tests run several replicas of each event group and of
+   * the placement group in one actor system, so that they can test elections without a cluster.
+   */
   public static final String TEST_REPLICAS = "pekko-raft-test.local-replicas";
 
   private final ActorSystem<?> system;
@@ -63,7 +71,11 @@ public final class LocalPlacement implements Placement {
     return PeerId.of("r" + number);
   }
 
-  /** The groups that can start at once, although the table can be read only when its group runs. */
+  /**
+   * Returns the number of event groups that already have data in the embedded journal, or 0 if
+   * another journal is used. These groups can start immediately, without waiting until the
+   * placement group runs and its table can be read.
+   */
   private int groupsInJournal() {
     var count = 0;
     while (PeerStorage.usesEmbeddedJournal(setup.raft())
@@ -76,7 +88,8 @@ public final class LocalPlacement implements Placement {
   @Override
   public void start() {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
-    // Only the groups that certainly exist: one too many would stay in the WAL.
+    // Until the table has been read, start only the groups that are certain to exist. If the
+    // configured number is too high, a group started by mistake would leave its data in the WAL.
     spawnGroups(setup.groups() == 0 ? 0 : Math.max(1, groupsInJournal()));
     var stored =
         StartupRequest.untilAnswered(system, this::readOrStoreTable).thenCompose(this::activate);
@@ -131,7 +144,11 @@ public final class LocalPlacement implements Placement {
         LogSize.sharedAmong(Math.max(1, setup.groups()), setup.raft().config()));
   }
 
-  /** Reads first: even a rejected table stays in the log, where it would prevent a rollback. */
+  /**
+   * Returns the stored placement table, and stores a first table if there is none. The method reads
+   * before it writes, because even a rejected table would stay in the placement group's log, where
+   * its newer format version would prevent a rollback to the previous release.
+   */
   private CompletionStage<PlacementTable> readOrStoreTable() {
     return placementGroup
         .read()

@@ -11,14 +11,20 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The refusals of {@link MachineGroups}, which are the same with and without a cluster. */
+/**
+ * The argument checks and error messages that both implementations of {@link MachineGroups} share,
+ * so that an application sees the same errors with and without a cluster.
+ */
 final class MachineChecks {
   private static final String RESERVED_PREFIX = "raft-";
 
   private MachineChecks() {}
 
   /**
-   * @throws IllegalArgumentException if the name, the machine or the settings are not usable
+   * Validates the name, state machine and settings of a machine group, and returns the state
+   * machine's factory together with the parsed settings.
+   *
+   * @throws IllegalArgumentException if the name, the state machine or the settings are invalid
    */
   static Machine checked(
       ActorSystem<?> system,
@@ -30,7 +36,9 @@ final class MachineChecks {
     var ofNode = PeerSettings.create(system);
     if (!values.snapshots().directory().equals(ofNode.snapshots().directory())
         || !values.wal().journalPluginId().equals(ofNode.wal().journalPluginId())) {
-      // A node must find the data of a replica without its machine, to move or delete it.
+      // Reject a separate journal or snapshot directory, because a node must be able to find the
+      // data of a replica, to move or delete it, even if the application has not initialized the
+      // state machine.
       throw new IllegalArgumentException(
           "The machine group "
               + name

@@ -12,23 +12,36 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * The machine groups as one node sees them. They run state machines of the application, and the
- * placement chooses their nodes. {@code ClusterRaft} describes the operations. Thread-safe.
+ * One node's access to the machine groups. A machine group is a Raft group that runs one of the
+ * application's state machines (a "machine") on nodes that the library chooses. This interface
+ * backs the public {@code ClusterRaft} API, which describes the operations in detail. Thread-safe.
  */
 public interface MachineGroups {
-  /** Runs a machine on this node, if the placement assigns it a replica. May block. */
+  /**
+   * Registers a state machine on this node, and returns the client of its group. The node runs a
+   * replica of the group if the placement assigns one to it. This method may block.
+   */
   RaftGroup init(String name, Supplier<? extends StateMachine<?>> machine, RaftSettings settings);
 
   /**
-   * @param evenIfInUse whether to delete a group that nodes have initialized
-   * @return whether the group has existed
+   * Deletes a machine group and its data.
+   *
+   * @param evenIfInUse true to delete the group even if the application has initialized its state
+   *     machine on some node. Otherwise the deletion fails in that case
+   * @return completes with true if the group existed
    */
   CompletionStage<Boolean> delete(String name, boolean evenIfInUse);
 
-  /** The state of each group by its name, as of this node's placement table. */
+  /**
+   * Returns the state of each machine group by group name, according to this node's copy of the
+   * placement table.
+   */
   SortedMap<String, MachineState> states();
 
-  /** The groups that have data. */
+  /**
+   * Returns the names of the groups that accept requests and so may have data. Groups that are
+   * still forming are omitted.
+   */
   default List<String> serving() {
     var states = states();
     return states.keySet().stream()
@@ -36,15 +49,22 @@ public interface MachineGroups {
         .toList();
   }
 
-  /** Like {@link #serving}, but not outdated, unless the placement group does not answer. */
+  /**
+   * Like {@link #serving}, but up to date: in a cluster, the method reads the table from the
+   * placement group. If that group does not respond, the result falls back to this node's copy of
+   * the table.
+   */
   default CompletionStage<List<String>> servingNow() {
     return CompletableFuture.completedStage(serving());
   }
 
-  /** What groups wait for, for the status. */
+  /**
+   * Returns the problems of the machine groups for the status report, for example that a group is
+   * waiting for nodes to initialize its state machine.
+   */
   List<Problem> problems();
 
-  /** Why this node is not ready. */
+  /** Returns the problems of the machine groups that make this node fail its readiness check. */
   default List<Problem> readinessProblems() {
     return List.of();
   }

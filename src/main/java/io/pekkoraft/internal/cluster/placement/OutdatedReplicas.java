@@ -24,10 +24,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Finds the replicas that an earlier recovery has not chosen. Their nodes keep them until the
- * recovered group has a leader, but do not run them, so they report no status. If the chosen
- * founder is lost before that, these replicas are the last copies of the data, and the next
- * recovery must continue from one of them. This service therefore reads their journals.
+ * Finds outdated replicas, which are the replicas that an earlier loss-of-quorum recovery did not
+ * choose. {@link RecoveryOperations} uses this service when it plans another recovery.
+ *
+ * <p>A recovery continues a group under a new group id from one surviving replica, the founding
+ * member. The other nodes keep their outdated replicas until the recovered group has a leader, but
+ * do not run them, so these replicas report no Raft status. If the founding member is lost before
+ * that, the outdated replicas are the last copies of the data, and the next recovery must continue
+ * from one of them. This service therefore reads their journals directly.
  */
 record OutdatedReplicas(
     ActorSystem<?> system, RaftNode node, KnownPlacement known, GroupClients groups) {
@@ -35,8 +39,10 @@ record OutdatedReplicas(
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * A request is the text {@code group/dataDir/groupId}, with the group's current id. The reply is
-   * {@code term/index/isComplete} for the end of an outdated log, and otherwise empty.
+   * Registers the service that answers lookups from other nodes. A request is the text {@code
+   * group/dataDir/groupId}, where {@code groupId} is the group's current id. If the data directory
+   * has an outdated replica, the response is {@code term/index/isComplete} and describes the end of
+   * that replica's log. Otherwise the response is empty.
    */
   void serve() {
     node.serve(SERVICE, (content, timeout) -> answer(content));
@@ -52,7 +58,11 @@ record OutdatedReplicas(
         .thenApply(text -> StatusReply.success(text.getBytes(UTF_8)));
   }
 
-  /** A peer that has never joined a group has an identity, but no data to continue from. */
+  /**
+   * Returns true if a journal belongs to a group id other than the current id. A peer that has
+   * never joined a group does not count: it has an identity, but no data from which a recovery
+   * could continue.
+   */
   static boolean isOutdated(Optional<PeerIdentity> identity, long currentId) {
     return identity.filter(it -> it.hasGroup() && it.group().value() != currentId).isPresent();
   }
@@ -64,8 +74,10 @@ record OutdatedReplicas(
   }
 
   /**
-   * The end of the log of an outdated replica; empty if the data directory has no such replica.
-   * Fails if its node does not answer.
+   * Asks the node of a data directory for its outdated replica of a group. The returned status
+   * contains only the last term and index of the replica's log, and whether that log is incomplete.
+   * The result is empty if the directory has no outdated replica, and fails if the node does not
+   * respond.
    *
    * @param group a group that has been recovered before
    */

@@ -27,23 +27,38 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Runs the peers of the machine groups and the event groups, and tells where they are. Thread-safe.
- * Callbacks on the futures must not block.
+ * Runs this node's replicas of the library-managed Raft groups, and tells the rest of the node
+ * where the replicas of each group are. {@link ClusterPlacement} is the implementation for a Pekko
+ * Cluster, and {@link LocalPlacement} the implementation for a single actor system.
+ *
+ * <p>There are three kinds of managed group:
+ *
+ * <ul>
+ *   <li>An <em>event group</em> stores a share of the event store's entities. An application that
+ *       does not use the library's Pekko Persistence journal has no event groups.
+ *   <li>A <em>machine group</em> runs a state machine of the application.
+ *   <li>The <em>placement group</em> stores the {@link PlacementTable}, which assigns the replicas
+ *       of all groups to the data directories of the nodes.
+ * </ul>
+ *
+ * <p>Thread-safe. Callbacks on the returned futures must not block.
  */
 public interface Placement {
   /** The name of an event group is this prefix followed by the group's number. */
   String GROUP_PREFIX = PlacementTable.EVENT_GROUP_PREFIX;
 
   /**
-   * The event groups that this node is configured for.
+   * The configuration of the event groups on this node.
    *
-   * @param groups the number of event groups, which an existing cluster must have too; 0 without
-   *     the journal
-   * @param replicas the number of peers of each group at the first start of a cluster
-   * @param machine creates the state machine of an event group's peer
-   * @param timeOf finds the time of the last committed write at the end of a peer's log, in
-   *     milliseconds since 1970
-   * @param raft its sizes of the log may be {@code auto}; see {@link LogSize#sharedAmong}
+   * @param groups the number of event groups, or 0 if the application does not use the journal. It
+   *     must equal the number with which an existing cluster was created
+   * @param replicas the number of replicas of each group. It applies only at the first start of a
+   *     cluster
+   * @param machine creates the state machine for a replica of an event group
+   * @param timeOf finds the time of the last committed write among the last entries of a peer's
+   *     log, in milliseconds since 1970
+   * @param raft the Raft settings of the peers. The log size limits in these settings may still be
+   *     {@code auto}, which {@link LogSize#sharedAmong} resolves
    */
   record Setup(
       int groups,
@@ -51,7 +66,10 @@ public interface Placement {
       Supplier<MovableStateMachine<?>> machine,
       Function<PeerDetails, Optional<Long>> timeOf,
       PeerSettings raft) {
-    /** For a cluster without the journal, which has only the placement group and machine groups. */
+    /**
+     * Returns the setup for an application that does not use the journal, and so has only the
+     * placement group and machine groups.
+     */
     public static Setup withoutEventGroups(int replicas, PeerSettings raft) {
       Supplier<MovableStateMachine<?>> none =
           () -> {
@@ -61,12 +79,16 @@ public interface Placement {
     }
   }
 
-  /** Whether the actor system is a node of a Pekko Cluster. */
+  /** Returns true if the actor system is configured as a node of a Pekko Cluster. */
   static boolean isClusterNode(ActorSystem<?> system) {
     return system.settings().config().getString("pekko.actor.provider").contains("cluster");
   }
 
-  /** Whether this node holds replicas, instead of only sending commands. */
+  /**
+   * Returns true if this node has a data directory and can store replicas. A cluster node without
+   * the role that {@code pekko-raft.placement.role} names has no data directory, and only sends
+   * commands to other nodes.
+   */
   static boolean hasDataDir(ActorSystem<?> system) {
     var config = system.settings().config();
     var role = config.getString("pekko-raft.placement.role");
@@ -80,113 +102,180 @@ public interface Placement {
   }
 
   /**
-   * The configured number of event groups; 0 without the journal. A node whose cluster has another
-   * number is {@link #refused}, so send no request before the groups are {@link #placed}.
+   * Returns the configured number of event groups, or 0 if the application does not use the
+   * journal. If the cluster was created with a different number, this node is rejected and {@link
+   * #refused} completes. Callers must therefore not send requests before {@link #placed} has
+   * completed.
    */
   int eventGroupCount();
 
-  /** Which event group stores which slices. Call it only on a node with the journal. */
+  /**
+   * Returns the mapping from Pekko Persistence slices to event groups. Call this method only if the
+   * application uses the journal.
+   */
   default GroupLayout layout() {
     return new GroupLayout(eventGroupCount());
   }
 
-  /** Starts the peers of this node. Call it once. */
+  /** Starts the placement, which then starts this node's replicas. Call this method only once. */
   void start();
 
-  /** The client of the event group with a number. Call it after {@link #start}. */
+  /**
+   * Returns the client of the event group with the given number. Call this method only after {@link
+   * #start}.
+   */
   RaftGroup group(int number);
 
-  /** The groups that run state machines of the application. Call it after {@link #start}. */
+  /**
+   * Returns the machine groups, which run state machines of the application. Call this method only
+   * after {@link #start}.
+   */
   MachineGroups machines();
 
-  /** The event groups, in the order of their slices. */
+  /** Returns the clients of all event groups, in the order of the slices that the groups store. */
   default List<RaftGroup> groups() {
     return IntStream.range(0, eventGroupCount()).mapToObj(this::group).toList();
   }
 
-  /** Completes when this node may send commands: it knows the groups and their peers. */
+  /**
+   * Returns a stage that completes when this node has a committed placement table. From then on,
+   * the node can locate the groups and their peers, and may send commands.
+   */
   CompletionStage<Done> placed();
 
   /**
-   * Completes when the groups are placed, and this node has opened its data directory, if it has
-   * one.
+   * Returns a stage that completes when {@link #placed} has completed and this node has opened its
+   * data directory, so that its replicas may run. A node without a data directory only waits for
+   * {@link #placed}.
    */
   CompletionStage<Done> opened();
 
   /**
-   * Whether this node knows the groups, and is a member of a Pekko Cluster, but must not use them
-   * yet, although it may get shards. Either that cluster may belong to another store, or the table
-   * does not record this node, so that the founder of a later cluster would not wait for its end.
+   * Returns true if this node has a placement table and is a member of a Pekko Cluster, so that
+   * Cluster Sharding may already start entities on it, but the node must not use the groups yet.
+   * There are two possible reasons:
+   *
+   * <ul>
+   *   <li>The node has not yet confirmed that the Pekko Cluster uses the same placement table, so
+   *       the cluster may belong to another event store.
+   *   <li>The placement table does not record this node yet. If the Pekko Cluster had to be
+   *       replaced, the node that forms the new cluster would not wait for this node to stop.
+   * </ul>
    */
   default boolean isInUnverifiedCluster() {
     return false;
   }
 
-  /** Completes when {@link #isInUnverifiedCluster} has become false for good. */
+  /**
+   * Returns a stage that completes when {@link #isInUnverifiedCluster} has become false
+   * permanently.
+   */
   default CompletionStage<Done> clusterVerified() {
     return CompletableFuture.completedStage(Done.done());
   }
 
-  /** Completes with the reason if this node must not use the groups until it is restarted. */
+  /**
+   * Returns a stage that completes with the reason if this node is rejected, for example because
+   * its configured number of event groups differs from the stored number. A rejected node must not
+   * use the groups until it is restarted. Normally the stage never completes.
+   */
   CompletionStage<Throwable> refused();
 
-  /** The number of replicas that each group should have. It may change while a cluster runs. */
+  /**
+   * Returns the number of replicas that each group should have. An operator can change this number
+   * while a cluster runs.
+   */
   int replicas();
 
-  /** The peers of the group with a number; empty while they are unknown. */
+  /**
+   * Returns the peers of the event group with the given number, or an empty list while they are
+   * unknown.
+   */
   List<PeerId> peers(int group);
 
   /**
-   * The peers of each event group and machine group, with the target of a move. Empty without a
-   * cluster, and while they are unknown.
+   * Returns the peers of each event group and machine group, by group name. While a replica is
+   * being moved, the list also contains the new peer. The map is empty without a cluster, and until
+   * this node has a placement table.
    */
   default Map<String, List<PeerId>> peersByGroup() {
     return Map.of();
   }
 
-  /** Connects this node to the others; empty without a cluster. */
+  /**
+   * Returns the transport endpoint that connects this node to the other nodes, or empty without a
+   * cluster.
+   */
   Optional<RaftNode> node();
 
-  /** The node of a peer; empty while it is unknown, and without a cluster. */
+  /**
+   * Returns the address of the node that runs the given peer. The result is empty while that node
+   * is unknown, and without a cluster.
+   */
   Optional<Address> nodeOf(PeerId peer);
 
-  /** Why this node is not ready, apart from the problems that its peers report. */
+  /**
+   * Returns the placement problems that make this node not ready. Problems that the node's peers
+   * report themselves are not included.
+   */
   List<Problem> problems();
 
   /**
-   * The operations with which an operator inspects and changes the placement; empty without a
-   * cluster.
+   * Returns the operations with which an operator inspects and changes the placement. The result is
+   * empty without a cluster, and before {@link #start}.
    */
   Optional<PlacementOperations> operations();
 
-  /** Whether this node of a cluster started with a data directory that had yet to be filled. */
+  /**
+   * Returns true if this is a cluster node whose data directory had not received its replicas yet
+   * when the node started, for example because the disk is new.
+   */
   default boolean hasNewDataDir() {
     return false;
   }
 
-  /** Empty without a cluster, and until this node has a placement table. */
+  /**
+   * Returns a diagnosis of this node's membership in the Pekko Cluster. The result is empty without
+   * a cluster, and until this node has a placement table.
+   */
   default Optional<MembershipDiagnosis> membership() {
     return Optional.empty();
   }
 
-  /** The nodes by name, including those without a data directory; empty without a cluster. */
+  /**
+   * Returns the known nodes by name, including nodes without a data directory. The map is empty
+   * without a cluster.
+   */
   default Map<String, NodeRoster.Entry> roster() {
     return Map.of();
   }
 
-  /** This run of this node; empty without a cluster. */
+  /**
+   * Returns this node's incarnation, which identifies the current run of the node by address and
+   * Pekko Cluster uid. The result is empty without a cluster.
+   */
   default Optional<NodeIncarnation> incarnation() {
     return Optional.empty();
   }
 
-  /** The evictions in this node's placement table, the oldest first. Cheap. */
+  /**
+   * Returns the evictions in this node's copy of the placement table, oldest first. An eviction is
+   * a committed decision to remove one incarnation of a node from the cluster. The call is cheap,
+   * because it only reads local state.
+   */
   default List<Eviction> evictions() {
     return List.of();
   }
 
-  /** The active format version; the oldest supported one until the groups are placed. */
+  /**
+   * Returns the active format version, in which the nodes store and send data. Until this node has
+   * a placement table, the result is the oldest version that this release supports.
+   */
   int formatVersion();
 
-  /** Call it after {@link #start}. */
+  /**
+   * Returns the operations that report and raise the active format version. Call this method only
+   * after {@link #start}.
+   */
   FormatUpgrade upgrade();
 }

@@ -35,7 +35,14 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The operations with which an operator inspects and changes the placement, from any node. */
+/**
+ * The operations with which an operator inspects and changes the placement of replicas in a
+ * cluster, such as draining a node or changing the number of replicas. They can be called on any
+ * node.
+ *
+ * <p>A change only updates the placement table, which the placement group replicates. The placement
+ * driver, which runs on the leader of that group, then moves the replicas in the background.
+ */
 public final class PlacementOperations {
   private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(5);
 
@@ -67,15 +74,16 @@ public final class PlacementOperations {
   }
 
   /**
-   * The state of all data directories and moves, from the latest reports of the nodes.
+   * Returns the state of all data directories and replica moves, based on the latest reports of the
+   * nodes.
    *
-   * @throws IllegalStateException while this node knows no placement
+   * @throws IllegalStateException if this node has no placement table yet
    */
   public CompletionStage<PlacementStatus> status() {
     return statusIfKnown().orElseThrow(PlacementGroup::noTable);
   }
 
-  /** Like {@link #status}, but empty while this node knows no placement. */
+  /** Like {@link #status}, but returns empty if this node has no placement table yet. */
   public Optional<CompletionStage<PlacementStatus>> statusIfKnown() {
     return knownPlacement.table().map(this::status);
   }
@@ -106,7 +114,12 @@ public final class PlacementOperations {
                     peer.map(PlacementOperations::catchUpProgress).orElse(0.0)));
   }
 
-  /** A replica applies nothing until its copy is complete, which may take hours. */
+  /**
+   * Returns how far a new replica has caught up, from 0 to 1. While the replica is receiving a
+   * snapshot, the result is the progress of that transfer, because the replica applies no entries
+   * until the transfer is complete, which may take hours. Otherwise the result is the fraction of
+   * the log that the replica has applied.
+   */
   private static double catchUpProgress(RaftStatus peer) {
     if (peer.snapshotProgress() > 0) {
       return peer.snapshotProgress();
@@ -179,7 +192,10 @@ public final class PlacementOperations {
         PlacementRules.whyNoReplica(table, number, present));
   }
 
-  /** The given groups without {@link PlacementTable#GROUP}. */
+  /**
+   * Returns the given groups without the placement group, {@link PlacementTable#GROUP}. Machine
+   * groups stay in the result.
+   */
   private static SortedSet<String> eventGroups(SortedSet<String> groups) {
     var eventGroups = new TreeSet<>(groups);
     eventGroups.remove(PlacementTable.GROUP);
@@ -199,12 +215,12 @@ public final class PlacementOperations {
   }
 
   /**
-   * Starts or ends the draining of a node. All replicas of a draining node are moved to other
+   * Starts or cancels the draining of a node. All replicas of a draining node are moved to other
    * nodes.
    *
    * @param node the name of the node, {@code pekko-raft.placement.node-name}
    * @return completes when the change is stored, before the placement driver moves the replicas;
-   *     fails with an {@link IllegalArgumentException} if there is no such node, or its data
+   *     fails with an {@link IllegalArgumentException} if there is no such node, or if its data
    *     directory is lost
    */
   public CompletionStage<Done> setDraining(String node, boolean isDraining) {
@@ -227,7 +243,8 @@ public final class PlacementOperations {
 
   /**
    * Sends a changed table to this node's placement actor and waits until the actor has handled it,
-   * so that a later {@link #status()} shows the change.
+   * so that a later {@link #status()} shows the change. If the actor does not reply in time, the
+   * result still completes normally.
    */
   private CompletionStage<Done> applyLocally(PlacementTable changedTable) {
     return LocalAsk.<PlacementActor.Message, Done>ask(
@@ -238,7 +255,11 @@ public final class PlacementOperations {
         .exceptionally(timeout -> Done.done());
   }
 
-  /** Commits an eviction, unless another one was committed since it was decided. */
+  /**
+   * Commits an eviction, which removes one incarnation of a node from the cluster. If another
+   * eviction was committed after this eviction was decided, the decision is outdated: the table
+   * stays unchanged, and the result still completes normally.
+   */
   public CompletionStage<Done> evict(Eviction eviction) {
     return placementGroup
         .change(table -> table.withEvictionIfNext(eviction))
@@ -246,7 +267,7 @@ public final class PlacementOperations {
   }
 
   /**
-   * The numbers of a node's data directories that are not lost.
+   * Returns the numbers of the given node's data directories that are not marked as lost.
    *
    * @throws IllegalArgumentException if the node has no such directory
    */
@@ -274,14 +295,21 @@ public final class PlacementOperations {
     return dataDirs;
   }
 
-  /** Pauses or resumes the moving of replicas and leaders. Moves that have begun are completed. */
+  /**
+   * Pauses or resumes the moving of replicas and leaders. Moves that have already started run to
+   * completion.
+   */
   public CompletionStage<Done> setPaused(boolean isPaused) {
     return placementGroup
         .change(table -> table.withPaused(isPaused))
         .thenCompose(this::applyLocally);
   }
 
-  /** See {@link PlacementRules#withReplicas}. Completes when the number is stored. */
+  /**
+   * Sets the number of replicas that each group should have. The result completes when the number
+   * is stored, before any replica is added or removed. {@link PlacementRules#withReplicas} decides
+   * which numbers are rejected.
+   */
   public CompletionStage<Done> setReplicas(int replicas) {
     return placementGroup
         .change(
@@ -293,7 +321,10 @@ public final class PlacementOperations {
         .thenCompose(this::applyLocally);
   }
 
-  /** Removes a machine group from the table, and completes with whether the table had it. */
+  /**
+   * Removes a machine group from the placement table, after which the nodes delete its replicas.
+   * The result is true if the table contained the group.
+   */
   CompletionStage<Boolean> deleteMachineGroup(String name) {
     var hasExisted = new AtomicBoolean();
     return placementGroup

@@ -23,9 +23,13 @@ import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * Serializes the commands and the state of the placement group, and gossip, as JSON. A table of a
- * newer format version is refused, because a driver or a snapshot would erase its unknown fields.
- * Only gossip may carry one: it tells an older node to stop.
+ * The Pekko serializer for the commands and the state of the placement group, and for the gossip
+ * with which the nodes exchange their reports and the placement table. The format is JSON.
+ *
+ * <p>Deserialization rejects a placement table whose format version is newer than this release
+ * supports. Otherwise this node would drop the unknown fields when it writes the table back, as the
+ * placement driver or into a snapshot. Only a gossip message may carry such a table, because that
+ * is how a node with an older release learns that it has to stop.
  */
 public final class PlacementSerializer extends ManifestSerializer {
   private static final Map<String, Class<?>> TYPES =
@@ -62,7 +66,9 @@ public final class PlacementSerializer extends ManifestSerializer {
     super(
         system,
         TYPES.keySet().stream().collect(Collectors.toMap(TYPES::get, manifest -> manifest)));
-    // For applications with their own logging filter: no node joins a cluster without serializers.
+    // The library's logging filter normally runs this check, but an application may replace that
+    // filter. Repeat the check here, because every node loads its serializers before it joins a
+    // cluster.
     LibraryExtensions.require(system.settings().config());
   }
 

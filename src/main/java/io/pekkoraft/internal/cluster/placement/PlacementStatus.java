@@ -4,20 +4,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A report of which nodes hold the replicas of the event groups, and which replicas are moving.
+ * A report for operators that shows which nodes hold the replicas of the groups, and which replicas
+ * are being moved.
  *
- * @param version increases with each change of the placement
- * @param paused whether moving replicas and leaders is paused
+ * @param version the version of the placement table, which increases with each change
+ * @param paused true if an operator has paused the moving of replicas and leaders
  * @param replicas the number of replicas that each group should have
- * @param replicasToChange how many replicas have yet to be added or removed to reach that number
- * @param configuredReplicas {@code pekko-raft.placement.replicas} on the reporting node, which has
- *     no effect on an existing cluster
- * @param groups the number of event groups, which is fixed while the store runs
- * @param dataDirs the data directories of all nodes, sorted by the names of the nodes
+ * @param replicasToChange the total number of replicas that still have to be added or removed until
+ *     each group has its intended number
+ * @param configuredReplicas the value of {@code pekko-raft.placement.replicas} on the reporting
+ *     node. That setting has no effect on an existing cluster
+ * @param groups the number of event groups (the Raft groups that store the event store's entities),
+ *     which is fixed while the store runs
+ * @param dataDirs the data directories of all nodes, sorted by node name
  * @param moves the replicas that are being moved
- * @param balanced whether no further moves of replicas and no leadership transfers are needed
- * @param withoutQuorum the groups that have no quorum on the nodes that answer. Empty in the first
- *     5 s of the reporting node
+ * @param balanced true if no further replica moves or leadership transfers are needed
+ * @param withoutQuorum the names of the groups that have no leader and no quorum among the
+ *     reachable nodes. The list is empty during the first 5 seconds after the reporting node has
+ *     started
  */
 public record PlacementStatus(
     long version,
@@ -38,32 +42,36 @@ public record PlacementStatus(
 
   /** The state of a data directory. */
   public enum State {
-    /** The data directory's node answers, and the directory can have replicas. */
+    /** The data directory's node is reachable, and the directory can hold replicas. */
     UP,
     /** The data directory's replicas are being moved to other directories. */
     DRAINING,
-    /** The data directory has no replicas any more, so its node can be stopped permanently. */
+    /**
+     * The data directory was draining and has no replicas left, so its node can be stopped
+     * permanently.
+     */
     DRAINED,
-    /** The data directory's node does not answer. */
+    /** The data directory's node is not reachable. */
     DOWN,
     /**
-     * The data directory's node has not answered for {@code pekko-raft.placement.lost-after}, or
-     * was declared lost.
+     * The data directory's node has been unreachable for {@code pekko-raft.placement.lost-after},
+     * or was declared lost. The directory's replicas are re-created on other nodes.
      */
     LOST
   }
 
   /**
-   * The data directory of a node.
+   * The status of one node's data directory.
    *
    * @param node the name of the node
-   * @param peer the peer id that this directory's replicas have in their groups
-   * @param state whether the directory can have replicas
-   * @param zone the zone of the node; empty if none is configured
-   * @param replicas the number of replicas on the directory
+   * @param peer the peer id that this directory's replicas have in all their groups, such as {@code
+   *     s3}
+   * @param state the state of the directory
+   * @param zone the zone of the node, or empty if no zone is configured
+   * @param replicas the number of replicas of event groups and machine groups in the directory
    * @param leaders the number of these replicas that lead their groups
-   * @param whyNoReplica why the directory has no replica although it is {@link State#UP}, as
-   *     sentences
+   * @param whyNoReplica an explanation for the operator if the directory is {@link State#UP} but
+   *     has no replica, and otherwise empty
    */
   public record DataDir(
       String node,
@@ -75,14 +83,16 @@ public record PlacementStatus(
       Optional<String> whyNoReplica) {}
 
   /**
-   * A replica that is being moved.
+   * A replica that is being moved, added or removed.
    *
    * @param group the name of the replica's group
-   * @param from the name of the node that the replica leaves; empty if the group gets one more
+   * @param from the name of the node that the replica leaves, or empty if the move only adds a
    *     replica
-   * @param to the name of the node that receives it; empty if the group gives the replica up
-   * @param progress how much the new replica has received of its copy, or else has applied of the
-   *     group's log, from 0 to 1
+   * @param to the name of the node that receives the replica, or empty if the move only removes a
+   *     replica
+   * @param progress how far the new replica has caught up, from 0 to 1. During a snapshot transfer,
+   *     this is the fraction of the snapshot that has been received. Otherwise it is the fraction
+   *     of the group's log that has been applied
    */
   public record Move(String group, Optional<String> from, Optional<String> to, double progress) {}
 }

@@ -8,18 +8,24 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Decides whether a node reaches enough peers to be ready. Knowing a leader is not enough, because
- * a node may receive messages although it can't send any.
+ * The readiness condition that checks whether this node can reach a quorum of the groups' peers.
+ * Having a known leader is not sufficient, because a node may be able to receive messages although
+ * it cannot send any.
  *
- * <p>A node that reaches most data directories stays ready while some groups have no quorum.
- * Otherwise one such group would take all nodes, and so all groups, out of the load balancer.
+ * <p>A node that can reach a majority of the data directories stays ready even if some event
+ * groups, but not all, have no quorum. Otherwise a single group without a quorum would remove all
+ * nodes from the load balancer, and so make the healthy groups unavailable too.
  */
 final class QuorumCondition {
   private QuorumCondition() {}
 
   /**
-   * @param groups the peers of each group. All peers on a data directory have the same id
-   * @param isReachable whether a peer runs on this node, or its node answers
+   * Returns the readiness problem of a node in a cluster with event groups, or empty if the node
+   * can reach enough peers.
+   *
+   * @param groups the peers of each event group. All peers in one data directory have the same id,
+   *     so a peer id also identifies a directory
+   * @param isReachable tests whether a peer runs on this node or on a node that responds
    */
   static Optional<Problem> problem(
       List<List<PeerId>> groups, Predicate<PeerId> isReachable, Function<PeerId, String> nodeName) {
@@ -33,8 +39,9 @@ final class QuorumCondition {
   }
 
   /**
-   * The condition for a cluster without event groups. A machine group does not count, because it
-   * also lacks a quorum while a release adds or removes its machine.
+   * Returns the readiness problem of a node in a cluster without event groups, or empty if the node
+   * can reach a quorum of the placement group. Machine groups are not checked, because a machine
+   * group also has no quorum during a normal rollout that adds or removes its state machine.
    */
   static Optional<Problem> problemOfPlacementGroup(
       List<PeerId> voters, Predicate<PeerId> isReachable, Function<PeerId, String> nodeName) {

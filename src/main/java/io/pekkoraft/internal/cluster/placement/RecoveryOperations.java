@@ -29,11 +29,20 @@ import java.util.function.Function;
 import org.apache.pekko.Done;
 
 /**
- * The operations with which an operator gives up dead nodes, from any node. {@code PlacementAdmin}
- * describes them.
+ * The operations with which an operator handles nodes that have failed permanently. They can be
+ * called on any node, and {@code PlacementAdmin} describes them in detail.
+ *
+ * <p>{@link #declareLost} marks a node's data directory as lost, so that its replicas are
+ * re-created on other nodes. {@link #plan} and {@link #recover} perform a loss-of-quorum recovery:
+ * each group that can no longer elect a leader continues from one surviving replica, which may lose
+ * acknowledged writes.
  */
 public final class RecoveryOperations {
-  /** Lets a recovered table supersede the versions that only lost data directories have. */
+  /**
+   * The amount by which the table version is raised when the placement group itself is recovered.
+   * The lost data directories may have saved versions that no surviving node has seen, and the
+   * recovered table must supersede those versions too.
+   */
   private static final long SKIPPED_VERSIONS = 1_000_000;
 
   private final KnownPlacement known;
@@ -72,7 +81,10 @@ public final class RecoveryOperations {
         .thenCompose(applyLocally);
   }
 
-  /** The data directories that neither this node nor a node that it reaches can reach. */
+  /**
+   * Returns the numbers of the data directories that are unreachable both from this node and from
+   * every storing node that this node can reach.
+   */
   private SortedSet<Integer> absentDataDirs(PlacementTable table) {
     var absent = new TreeSet<>(table.dataDirs().keySet());
     for (var present : PlacementRules.dataDirNumbers(table, known.observation().dataDirs())) {
@@ -146,9 +158,14 @@ public final class RecoveryOperations {
             });
   }
 
-  /** Without the placement group, the table reaches the other nodes by gossip alone. */
+  /**
+   * Applies a recovery that includes the placement group itself. That group cannot commit the
+   * recovered table, so this node saves the table locally, and the other nodes receive it only by
+   * gossip.
+   */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
-    // A newer table may have switched to other groups, which an older one would delete.
+    // Reject the plan if a reachable node has a newer table. That table may already refer to other
+    // groups, which a recovery based on the older table would delete.
     if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
     }
@@ -188,7 +205,10 @@ public final class RecoveryOperations {
             });
   }
 
-  /** Asks all remaining nodes about each group that has lost the founder of its last recovery. */
+  /**
+   * Asks all remaining nodes for their {@link OutdatedReplicas} of each group whose last recovery
+   * chose a founding member that is now lost. Returns the statuses of these replicas by group name.
+   */
   private CompletionStage<Map<String, Map<PeerId, RaftStatus>>> findOutdatedReplicas(
       PlacementTable table, Set<Integer> lost) {
     var remaining = table.dataDirs().keySet().stream().filter(it -> !lost.contains(it)).toList();
@@ -211,8 +231,13 @@ public final class RecoveryOperations {
   }
 
   /**
-   * Only an operator gives a data directory up. A directory that is lost after {@code lost-after}
-   * may still return.
+   * Returns the numbers of the data directories that the recovery treats as permanently lost: the
+   * directories of the nodes that the operator has named, and the directories that an earlier
+   * recovery abandoned. Only an operator can abandon a directory, because a directory that was
+   * merely marked as lost after {@code lost-after} may still return.
+   *
+   * @throws IllegalArgumentException if a named node is unknown or still reachable, or if an
+   *     unreachable node was not named
    */
   private SortedSet<Integer> lostDataDirs(PlacementTable table, Set<String> lostNodes) {
     var lost = new TreeSet<Integer>();

@@ -6,11 +6,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a loss-of-quorum recovery would do.
+ * Describes what a loss-of-quorum recovery would do, so that an operator can review it first. Such
+ * a recovery continues each group that has permanently lost its quorum from one surviving replica.
  *
- * @param id changes when the lost data directories, the groups or the chosen replicas change
- * @param lostNodes the nodes whose data directories are given up
- * @param groups the groups that can never elect a leader again; all others stay as they are
+ * @param id identifies the plan, and is passed back to carry it out. The id changes when the lost
+ *     data directories, the affected groups or the chosen replicas change
+ * @param lostNodes the nodes whose data directories the recovery abandons
+ * @param groups the groups that can never elect a leader again, and that the recovery continues.
+ *     All other groups stay unchanged
  */
 public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups) {
   public RecoveryPlan {
@@ -19,16 +22,18 @@ public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups
   }
 
   /**
-   * A group that continues from one replica. Writes that this replica lacks are lost.
+   * A group that the recovery continues from one replica. Writes that are missing from this replica
+   * are lost.
    *
    * @param name the name of the group
-   * @param node the node of the replica from which it continues
-   * @param last the end of that replica's log; empty if no replica is left, so that the group
-   *     starts empty. The replica lacks all writes of higher terms, even those with lower indexes
+   * @param node the name of the node with the chosen replica
+   * @param last the position of the last entry in the chosen replica's log, or empty if no replica
+   *     is left and the group starts empty. All writes of higher terms are missing from the
+   *     replica, even if they have lower indexes
    * @param lastWrite the timestamp of the last event or durable state that the replica knows to be
-   *     committed; empty if none is near the end of its log. Unless it is damaged, the replica has
-   *     every write that was acknowledged before this time
-   * @param damaged whether the replica itself has lost data
+   *     committed, or empty if there is no such write near the end of its log. Unless the replica
+   *     is {@code damaged}, it has every write that was acknowledged before this time
+   * @param damaged true if the chosen replica has itself lost data
    */
   public record Group(
       String name,

@@ -14,15 +14,19 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Repeats a request to a group that is starting. */
+/**
+ * Retries requests to Raft groups while a node is starting. At that time a request often fails only
+ * because the group has not elected a leader yet.
+ */
 public final class StartupRequest {
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
 
   private StartupRequest() {}
 
   /**
-   * Sends an idempotent request again after each {@link RaftException}. The result never completes
-   * if the actor system terminates first.
+   * Sends an idempotent request, and retries it after a short delay whenever it fails with a {@link
+   * RaftException}. Any other failure is passed on. Cancelling the returned future stops the
+   * retries. The future never completes if the actor system terminates first.
    */
   public static <R> CompletableFuture<R> untilAnswered(
       ActorSystem<?> system, Supplier<CompletionStage<R>> request) {
@@ -32,10 +36,11 @@ public final class StartupRequest {
   }
 
   /**
-   * Waits for requests from {@link #untilAnswered}, but cancels the remaining ones when none has
-   * been answered for the time {@code patience}.
+   * Waits for requests that were started with {@link #untilAnswered}, for as long as they make
+   * progress. If no further response arrives within {@code patience}, the remaining requests are
+   * cancelled.
    *
-   * @return the number of cancelled requests
+   * @return the number of cancelled requests, which is 0 if all requests were answered
    */
   public static CompletionStage<Integer> whileAnswersArrive(
       ActorSystem<?> system, List<? extends CompletableFuture<?>> requests, Duration patience) {

@@ -6,10 +6,19 @@ import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.common.util.Slices;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The number of event groups, and the number of replicas of each group in a new cluster. */
+/**
+ * The settings that determine the size of the event store.
+ *
+ * @param groups the number of event groups, which are the Raft groups over which the entities are
+ *     distributed ({@code pekko-raft.event-store.groups})
+ * @param replicas the number of replicas of each group in a new cluster ({@code
+ *     pekko-raft.placement.replicas})
+ */
 public record StoreSettings(int groups, int replicas) {
 
   /**
+   * Reads the settings from the configuration of the actor system.
+   *
    * @throws IllegalArgumentException if a value is out of range; the message names the setting
    */
   public static StoreSettings of(ActorSystem<?> system) {

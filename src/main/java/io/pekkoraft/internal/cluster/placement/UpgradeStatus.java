@@ -11,17 +11,25 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The format version of a cluster, and the nodes on which an upgrade depends.
+ * The state of a rolling upgrade, as {@link FormatUpgrade} reports it. A format version identifies
+ * the formats in which the nodes store and send data. A newer version can be activated only when
+ * all listed nodes support it.
  *
- * @param active no node writes or sends a newer format
+ * @param active the active format version. No node writes or sends a newer format
+ * @param nodes the nodes that must support a newer version before it can be activated
  */
 public record UpgradeStatus(int active, List<Node> nodes) {
   /**
-   * @param supported empty if the node does not answer
+   * A node and the format versions that its release supports.
+   *
+   * @param supported the range of supported versions, or empty if the node is unreachable
    */
   public record Node(String name, Optional<FormatVersions> supported) {}
 
-  /** Lists the nodes that answer, and those whose data directories are away but not lost. */
+  /**
+   * Builds the status from the latest node reports. The status lists the reachable nodes, and also
+   * the unreachable nodes whose data directories are not marked as lost.
+   */
   static UpgradeStatus of(PlacementTable table, NodeDirectory directory) {
     var reports =
         Stream.concat(Stream.of(directory.self()), directory.others().stream())
@@ -42,7 +50,10 @@ public record UpgradeStatus(int active, List<Node> nodes) {
     return new UpgradeStatus(directory.self().formats().writtenAfter(table.formatVersion()), nodes);
   }
 
-  /** The version that finalizing activates: the newest of any node. */
+  /**
+   * Returns the format version that finalizing the upgrade would activate. This is the newest
+   * version that any node supports, and at least the active version.
+   */
   public int target() {
     return nodes.stream()
         .flatMap(node -> node.supported().stream())
@@ -50,7 +61,10 @@ public record UpgradeStatus(int active, List<Node> nodes) {
         .reduce(active, Math::max);
   }
 
-  /** Why the {@link #target} must not be activated now; empty if all nodes support it. */
+  /**
+   * Returns the reason why the {@link #target} version must not be activated now, or empty if all
+   * nodes are reachable and support that version.
+   */
   public Optional<String> obstacle() {
     var target = target();
     var behind =

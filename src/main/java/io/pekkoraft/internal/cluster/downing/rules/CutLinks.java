@@ -10,16 +10,33 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Chooses the member to evict when running members can't reach each other. Raft's messages take a
- * relay then, but those of Pekko Cluster and of the application do not.
+ * Chooses the member to evict from the Pekko Cluster when running members cannot reach each other.
+ * {@link DowningNode} uses this class for partial network partitions.
  *
- * @param members the members that may stay, the oldest first
- * @param links the cut links between them
- * @param present the uid of the node of each running data directory
+ * <p>For example, the link between A and B is cut, but both can reach C. The library relays its
+ * Raft messages through C, so A and B both keep their member leases (their right to stay in the
+ * cluster). The messages of Pekko Cluster and of the application are not relayed, so either A or B
+ * must leave.
+ *
+ * @param table the placement table, which lists the data directories that hold the replicas of each
+ *     Raft group
+ * @param members the members that are eligible to stay, oldest first
+ * @param links the cut links between these members
+ * @param present the Pekko Cluster uid of each running node that has a data directory, by the
+ *     number of that directory
  */
 record CutLinks(
     PlacementTable table, List<MemberState> members, List<Link> links, Map<Integer, Long> present) {
-  /** Empty if the leases depend on both ends of a link: evicting either would end all members. */
+  /**
+   * Returns the member to evict, chosen among the members that have a cut link and are not needed
+   * for the quorum that grants the leases. The criteria are, in this order: the most Raft groups
+   * (not counting those of {@code ClusterRaft}) keep a quorum without the member, the member has
+   * the most cut links, it is still joining, it has no data directory, and it is the youngest.
+   *
+   * <p>The result is empty if there is no such member. It is also empty if the lease quorum needs
+   * both ends of some link, because evicting either end would make all members lose their leases
+   * and shut down.
+   */
   Optional<MemberState> victim() {
     if (links.stream()
         .anyMatch(link -> isIndispensable(link.one()) && isIndispensable(link.other()))) {
@@ -30,7 +47,8 @@ record CutLinks(
         .max(
             Comparator.comparingLong(this::quorumsWithout)
                 .thenComparingLong(this::cutsOf)
-                // A victim that is restarted during the cut is chosen again.
+                // Prefer a joining member, so that an evicted member that restarts while the link
+                // is still cut is chosen again.
                 .thenComparing(member -> member.status() == MemberState.Status.JOINING)
                 .thenComparing(member -> !present.containsValue(member.uid()))
                 .thenComparingInt(members::indexOf));
@@ -51,7 +69,10 @@ record CutLinks(
         .count();
   }
 
-  /** Evicted nodes do not count either: they are about to stop. */
+  /**
+   * Returns the numbers of the data directories that would still be running without {@code member}.
+   * The directories of evicted nodes are also excluded, because those nodes are about to stop.
+   */
   private Set<Integer> dataDirsWithout(long member) {
     var remaining = new HashMap<>(present);
     remaining.values().remove(member);

@@ -11,7 +11,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Connects a {@link DowningNode} to Pekko Cluster, placement and transport, or to a simulation. */
+/**
+ * Everything that a {@link DowningNode} needs from the outside world to decide which members to
+ * down: Pekko Cluster, the placement table and the library's network transport. The placement table
+ * is replicated by a Raft group. It records where the replicas are stored, and which members have
+ * been evicted (ordered to leave the cluster). The production implementation is {@code
+ * ClusterEnvironment}, and tests use a simulated environment.
+ */
 public interface DowningEnvironment {
   enum ProcessState {
     RUNNING,
@@ -19,41 +25,81 @@ public interface DowningEnvironment {
     UNKNOWN
   }
 
-  /** The members, the oldest first; empty until this node has joined. */
+  /**
+   * Returns the members of the Pekko Cluster, oldest first. The list is empty until this node has
+   * joined.
+   */
   List<MemberState> members();
 
-  /** Downs the member that has this one's address when Pekko handles the command. */
+  /**
+   * Asks Pekko Cluster to down the address of {@code member}. Pekko downs whichever member has that
+   * address when it handles the command, which may be a restarted node.
+   */
   void down(NodeIncarnation member);
 
-  /** Tells the operator why an evicted member is down, whichever node has downed it. */
+  /** Logs why an evicted member has been downed, regardless of which node downed it. */
   default void logDowned(NodeIncarnation member) {}
 
   /**
-   * @param reason completes the sentence "The node downs itself because"
+   * Downs this node, which makes the node shut down.
+   *
+   * @param reason the text that completes the sentence "The node downs itself because"
    */
   void downSelf(String reason);
 
-  /** Decides in place of Pekko's failure detector whether these members are available. */
+  /**
+   * Overrides the verdict of Pekko's failure detector on whether the given members are available.
+   * The map replaces any earlier overrides, so Pekko's detector decides for all other members.
+   */
   void overrideDetector(Map<NodeIncarnation, Boolean> availability);
 
-  /** This node's table, which a data directory has saved first. The methods below need one. */
+  /**
+   * Returns this node's placement table, or empty if the node has no table yet. A node with a data
+   * directory saves a table to disk before this method returns it. The methods declared below may
+   * be called only when a table is present.
+   */
   Optional<PlacementTable> table();
 
+  /**
+   * Returns the number of this node's data directory in the placement table, or empty if the node
+   * has no usable data directory.
+   */
   Optional<Integer> ownDataDir();
 
-  /** The uids of the running nodes in Pekko Cluster, by the numbers of their data directories. */
+  /**
+   * Returns the Pekko Cluster uid of each running node that has a data directory, by the number of
+   * that directory in the placement table.
+   */
   Map<Integer, Long> presentDataDirs();
 
-  /** Proposes an eviction, which takes effect only if it gets this {@link Eviction#number}. */
+  /**
+   * Proposes to record the eviction of {@code member} in the placement table. The proposal takes
+   * effect only if {@code number} is still the next {@link Eviction#number} in the table.
+   */
   CompletionStage<?> evict(long number, NodeIncarnation member, Reason reason);
 
-  /** Whether the transport reaches a process at the member's address, or that is this node. */
+  /**
+   * Returns true if a process at the member's address responds to the transport's pings, or if the
+   * address is this node's own address.
+   */
   boolean answersPings(NodeIncarnation member);
 
+  /**
+   * Returns the uid of this node's process in the transport, which is separate from its Pekko
+   * Cluster uid.
+   */
   long processUid();
 
+  /**
+   * Returns whether the process with the given transport uid is still running at the node's
+   * address, as far as the transport can determine.
+   */
   ProcessState processOf(NodeIncarnation node, long processUid);
 
+  /**
+   * Sends a lease renewal to a voter of the placement group, which is identified by the number of
+   * its data directory.
+   */
   void send(int voter, Renewal renewal);
 
   void send(NodeIncarnation member, Grant grant);

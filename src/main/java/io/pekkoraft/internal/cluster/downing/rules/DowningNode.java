@@ -28,43 +28,51 @@ import java.util.stream.Collectors;
 
 /**
  * One node's part in removing failed members from the Pekko Cluster, which Pekko calls downing.
- * Their entities and singletons then start on other members.
+ * After a member has been downed, its entities and singletons start on other members.
  *
- * <p>An unreachable member may still run behind a network partition. Downing it after a timeout
- * could run an entity twice: a split brain. Keeping the side with most members could keep the side
- * without the data. So the voters of the placement group, the Raft group that replicates the
- * placement table, decide:
+ * <p>An unreachable member may still be running behind a network partition. Downing it after a
+ * timeout could run an entity twice (a split brain). Keeping the side with the most members could
+ * keep the side that does not have the data. The decision is therefore made by the <em>voters</em>
+ * of the placement group. That is the Raft group that replicates the placement table, which records
+ * where all replicas are stored. The protocol has three steps:
  *
  * <ol>
- *   <li>A member stays only while it has a {@link MemberLease} from a quorum of these voters.
- *       Without one, it downs itself. Until its first lease, it is enough that it reaches all
- *       members, because a new cluster has no voters yet.
+ *   <li>A member stays only while it has a {@link MemberLease} from a quorum of the voters. If the
+ *       lease expires, the member downs itself. Until its first lease, a member may also stay as
+ *       long as all members are reachable, because a new cluster has no voters yet.
  *   <li>A member that has failed is <em>evicted</em> by an entry in the placement table. A voter
- *       ({@link LeaseGrantor}) that knows the eviction never renews its lease again.
- *   <li>The others down it when a quorum knows the eviction, and has seen its last grants expire.
+ *       ({@link LeaseGrantor}) that has seen the eviction never renews that member's lease again.
+ *   <li>The other members down the evicted member when a quorum of voters has seen the eviction and
+ *       the last leases that these voters granted to the member have expired.
  * </ol>
  *
  * <p>For example, with a lease of 5 s, node C is cut off from A and B at 0 s. At about 5 s, C downs
- * itself, and A proposes its eviction. A and B then wait for the stop margin of 1 s and an
- * allowance for clock drift before they down C. The stop margin is the time that C gets to stop its
- * entities. After a start or slow renewals, a lease is up to three times as long as configured.
+ * itself, and A proposes to evict C. A and B then wait for the stop margin of 1 s, plus an
+ * allowance for clock drift, before they down C. The stop margin is the time that C is given to
+ * stop its entities. After a node starts, or when renewals are slow, a lease is up to three times
+ * as long as configured.
  *
  * <p>Any two quorums share a voter, so the member has stopped before it is downed, even if the
- * eviction was a misjudgment. There are two exceptions: a paused process can't stop, and refused
- * connections are taken as proof that a process has ended. For these cases, the event store
- * <em>fences</em> an evicted member: it refuses its requests.
+ * eviction was a misjudgment. There are two exceptions: a paused process cannot stop itself, and
+ * refused connections are taken as proof that a process has exited. To cover these cases, the event
+ * store <em>fences</em> an evicted member, which means that it rejects the member's requests.
  *
- * <p>Each node plays the member's role, and a voter also that of the grantor. Times are nanoseconds
- * since the creation of this object. Not thread-safe.
+ * <p>This class plays the member's role on every node, and also the grantor's role on a node that
+ * is a voter. Times are in nanoseconds since the creation of this object. This class is not
+ * thread-safe.
  */
 public final class DowningNode {
 
-  /** How long the content of a message counts as current. */
+  /** The time for which the information in a lease renewal or grant is considered up to date. */
   static final long RECENT_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final int TICKS_PER_RENEWAL = 2;
 
-  /** The oldest healthy member proposes an eviction at once, and each next one this much later. */
+  /**
+   * The delay between the members that propose the same eviction. The oldest healthy member
+   * proposes the eviction immediately, and each younger member waits this much longer than the
+   * previous member.
+   */
   private static final Duration PROPOSER_DELAY = Duration.ofMillis(500);
 
   private final NodeIncarnation self;
@@ -73,33 +81,44 @@ public final class DowningNode {
   private final LongSupplier clock;
 
   /**
-   * For how long each eviction has been due, to be compared with this node's delay as a proposer.
+   * Tracks how long each eviction has been due. This node proposes an eviction when that time
+   * reaches the node's delay (see {@link #PROPOSER_DELAY}).
    */
   private final ConditionDurations<Proposal> proposalAges = new ConditionDurations<>();
 
-  /** For how long each evicted or exiting member, by its uid, has been known to have stopped. */
+  /**
+   * Tracks how long each evicted or exiting member, identified by its uid, has been known to have
+   * stopped.
+   */
   private final ConditionDurations<Long> stoppedFor = new ConditionDurations<>();
 
   /**
-   * Members that an operator or Pekko has downed. They must still be evicted, so that they are
-   * fenced.
+   * The members that an operator or Pekko has downed, and that have not been evicted yet. They must
+   * still be evicted, so that the event store rejects their requests.
    */
   private final Set<NodeIncarnation> downedWithoutEviction = new TreeSet<>();
 
-  /** This node's own lease. Once a quorum has granted it, it is never replaced. */
+  /**
+   * This node's own lease. The object is replaced if the node switches to a placement table with a
+   * different id, which never happens once a quorum has granted the lease.
+   */
   private MemberLease lease;
 
   private final LeaseGrantor grantor;
 
-  /** The latest committed table that this node follows. Without one, it ignores all messages. */
+  /**
+   * The latest committed placement table that this node has adopted. While this is empty, the node
+   * ignores all lease messages.
+   */
   private Optional<PlacementTable> table = Optional.empty();
 
-  /** The evictions of {@link #table}. */
+  /** The members that {@link #table} lists as evicted, with the reason for each eviction. */
   private Map<NodeIncarnation, Reason> evicted = Map.of();
 
   /**
-   * What Pekko's failure detector must say about a member: false, for good, once it has stopped,
-   * and true while it is exiting and may still run. For other members the detector decides.
+   * The availability that Pekko's failure detector must report for a member. The value is
+   * permanently false once the member has stopped and may be removed. It is true while the member
+   * is exiting and may still be running. For members that are not in the map, the detector decides.
    */
   private Map<NodeIncarnation, Boolean> detectorOverrides = Map.of();
 
@@ -109,12 +128,15 @@ public final class DowningNode {
   private boolean hasDownedSelf;
 
   /**
-   * An eviction to propose. It takes effect only if {@code number} is still the next in the table.
+   * An eviction to propose. The proposal takes effect only if {@code number} is still the next
+   * eviction number in the placement table.
    */
   private record Proposal(long number, NodeIncarnation member, Reason reason) {}
 
   /**
-   * @param nanoTime a monotonic clock
+   * Creates the downing state for the node {@code self}.
+   *
+   * @param nanoTime a monotonic clock, in nanoseconds
    */
   public DowningNode(
       NodeIncarnation self,
@@ -131,7 +153,10 @@ public final class DowningNode {
     lease.onNothingUnreachable(0);
   }
 
-  /** Empty until this node has had a lease. */
+  /**
+   * Returns the remaining time of this node's lease, or empty if no quorum has granted the node a
+   * lease yet.
+   */
   public Optional<Duration> remainingLease() {
     return Optional.of(lease)
         .filter(MemberLease::isHeld)
@@ -153,13 +178,18 @@ public final class DowningNode {
     }
   }
 
-  /** Call it every {@link DowningSettings#TICK_INTERVAL}. */
+  /**
+   * Performs the periodic work of the protocol. The node downs itself if it has been evicted or its
+   * lease has expired. Otherwise it renews its lease, downs members that have stopped, and proposes
+   * evictions. Call this method every {@link DowningSettings#TICK_INTERVAL}.
+   */
   public void tick() {
     var latest = environment.table();
     var members = environment.members();
     var now = clock.getAsLong();
-    // After a long pause of this process, its lease is extended once, and as a voter it gives the
-    // members time to renew theirs. A shorter pause needs neither, because a lease outlasts it.
+    // After a long pause of this process, extend its own lease once. If the node is a voter, also
+    // give the other members time to renew their leases. A shorter pause needs no special handling,
+    // because a lease outlasts it.
     if (now - lastTickAt > settings.lease().toNanos() / 2) {
       lease.onResumed(now);
       grantor.onResumed(now);
@@ -185,8 +215,10 @@ public final class DowningNode {
   }
 
   /**
-   * Whether to follow a table. One with another id comes from emptied or restored data directories.
-   * A node that has held a lease ignores it, so its lease ends, and it stops.
+   * Returns true if this node should adopt the placement table {@code next}, which is normally the
+   * case if the table has a higher version. A table with a different id comes from data directories
+   * that were emptied or restored. A node that has held a lease ignores such a table, so its lease
+   * expires and the node shuts down.
    */
   private boolean isNew(PlacementTable next) {
     return next.version() > 0
@@ -224,9 +256,10 @@ public final class DowningNode {
   }
 
   /**
-   * Renewals have two purposes: they extend the lease, and the grants bring the voters' findings,
-   * for which a failover waits. So a node renews often while any member may have failed, and
-   * otherwise only as often as the lease needs.
+   * Sends a lease renewal to the voters if one is due. A renewal extends the lease, and the grants
+   * that answer it carry the voters' {@link Findings} about failed members, which a failover
+   * depends on. A node therefore renews frequently while any member may have failed, and otherwise
+   * only as often as the lease requires.
    */
   private void renewIfDue(List<MemberState> members, long now) {
     var isDue = ticks++ % TICKS_PER_RENEWAL == 0;
@@ -241,7 +274,11 @@ public final class DowningNode {
     }
   }
 
-  /** The pings notice a failure within 400 ms, and Pekko's heartbeats only after seconds. */
+  /**
+   * Returns true if the member is up and shows no sign of a failure. The transport's pings are
+   * checked as well, because they detect a failure within 400 ms, whereas Pekko's heartbeats take
+   * seconds.
+   */
   private boolean seemsHealthy(MemberState member) {
     return member.status() == Status.UP
         && member.isReachable()
@@ -278,10 +315,13 @@ public final class DowningNode {
   }
 
   /**
-   * Whether the recent grants of a quorum all list the subject under this finding. Each grant
-   * carries the {@link Findings} of its voter, which say what it knows about the members. A member
-   * is <em>overdue</em> if it has not renewed its lease in time, <em>expired</em> if it is also
-   * evicted and has had the time to stop, and <em>ended</em> if its process is gone.
+   * Returns true if the recent grants of a quorum of voters all contain {@code subject} in the list
+   * that {@code finding} selects.
+   *
+   * <p>Each grant carries the {@link Findings} of its voter, which describe what the voter has
+   * observed about the members. A member is <em>overdue</em> if it has not renewed its lease in
+   * time, <em>expired</em> if it has also been evicted and has had the time to stop, and
+   * <em>ended</em> if its process has exited.
    */
   private <T> boolean quorumFinds(Function<Findings, List<T>> finding, T subject, long now) {
     return lease
@@ -290,10 +330,13 @@ public final class DowningNode {
   }
 
   /**
-   * Downs the members that have surely stopped (step 3). Pekko removes a member that is
-   * unavailable, and either down or exiting. So a member becomes unavailable when it is {@link
-   * #removable}, and an exiting one not before. An exiting member that only falls silent is evicted
-   * like any other.
+   * Downs the members that have certainly stopped (step 3 in the class comment), and updates the
+   * overrides of Pekko's failure detector.
+   *
+   * <p>Pekko removes a member that is unavailable and either down or exiting. This method therefore
+   * reports a member as unavailable as soon as the member is {@link #removable}, and keeps an
+   * exiting member available until then. An exiting member that merely stops responding is evicted
+   * like any other member.
    */
   private void downStopped(List<MemberState> members, long now) {
     var removable = removable(members, now);
@@ -318,8 +361,10 @@ public final class DowningNode {
   }
 
   /**
-   * Pekko downs an address, not a process. If the member is down already, Pekko may remove it and
-   * admit the restarted node before the command arrives, which would then shut that node down.
+   * Downs the member unless it is down already, and logs the reason. A member must not be downed
+   * again, because Pekko downs an address, not a process. Pekko could remove the member and admit
+   * the restarted node before the second command arrives, and that command would then shut down the
+   * restarted node.
    */
   private void down(MemberState member) {
     if (member.status() != Status.DOWN) {
@@ -329,9 +374,12 @@ public final class DowningNode {
   }
 
   /**
-   * The uids of the stopped members that may be removed now. The remaining members should know an
-   * eviction first, because they fence the evicted member when they recover its entities. One that
-   * can't save the table delays the failover only by the time of a lease.
+   * Returns the uids of the evicted or exiting members that have stopped and may be removed now.
+   *
+   * <p>The removal waits until the remaining members have seen the eviction, because they fence the
+   * evicted member when they recover its entities. The removal also waits if {@link
+   * #letsOthersGoFirst} is true. The wait is limited to the duration of one lease, so a member that
+   * cannot save the placement table delays the failover by no more than that.
    */
   private Set<Long> removable(List<MemberState> members, long now) {
     var gone =
@@ -350,9 +398,9 @@ public final class DowningNode {
   }
 
   /**
-   * Whether this node is still joining, and should leave the downing to a full member. Pekko
-   * replaces a member without waiting for a joining node to see that, so this node could down the
-   * restarted one.
+   * Returns true if this node is still joining and should leave the downing to a member that is up.
+   * Pekko does not wait for a joining node to see that a downed member has been replaced by its
+   * restarted node. With such an outdated view, this node could down the restarted node.
    */
   private boolean letsOthersGoFirst(List<MemberState> members) {
     return members.stream().anyMatch(it -> it.node().equals(self) && it.status() == Status.JOINING)
@@ -366,7 +414,10 @@ public final class DowningNode {
         || quorumFinds(Findings::expired, member.uid(), now);
   }
 
-  /** Proposes to evict the members that have failed (step 2), one at a time. */
+  /**
+   * Proposes to evict the members that have failed (step 2 in the class comment), with at most one
+   * proposal in flight.
+   */
   private void proposeEvictions(List<MemberState> members, long now) {
     var number = table.orElseThrow().evictionCount() + 1;
     var healthy = new ArrayList<MemberState>();
@@ -400,8 +451,9 @@ public final class DowningNode {
   }
 
   /**
-   * The table keeps only the latest evictions. Returns whether another one would push out that of a
-   * member that is not down yet, whose lease the voters could then renew.
+   * Returns true if another eviction would make the placement table forget the eviction of a member
+   * that has not been downed yet. The table keeps only the latest evictions, and the voters could
+   * renew the lease of a member whose eviction has been dropped.
    */
   private boolean wouldForgetMember(List<MemberState> members) {
     var evictions = table.orElseThrow().evictions();
@@ -423,7 +475,10 @@ public final class DowningNode {
         : Optional.empty();
   }
 
-  /** The member to evict if members that all have leases can't reach each other. */
+  /**
+   * Returns the member to evict because some members cannot reach each other although they all hold
+   * leases, or empty if no member should be evicted for that reason.
+   */
   private Optional<MemberState> victimOfCuts(List<MemberState> healthy, long now) {
     var reported = new LinkedHashSet<Link>();
     lease

@@ -19,9 +19,15 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A voter's side of the member leases. It grants one to each incarnation that its table does not
- * list as evicted, and remembers its grants only in memory. Times are nanoseconds since the node's
- * start.
+ * Grants member leases on a node that is a voter of the placement group. A member lease is a node's
+ * right to stay in the Pekko Cluster; {@link DowningNode} describes the protocol, and {@link
+ * MemberLease} is the member's side of it.
+ *
+ * <p>The grantor grants a lease to each node incarnation (one run of a node) that its placement
+ * table does not list as evicted. It also tracks which members have failed to renew their leases,
+ * and attaches these {@link Findings} to each grant. Grants are recorded only in memory, so a
+ * restarted voter must assume that it has just granted the longest possible lease to every member.
+ * Times are in nanoseconds since the node started.
  */
 final class LeaseGrantor {
   private static final long FORGET_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
@@ -35,13 +41,23 @@ final class LeaseGrantor {
   private LeaseQuorum quorum;
   private Set<Long> evicted = Set.of();
 
-  /** When the grants of this voter's former process, or of former voters, have surely expired. */
+  /**
+   * The time by which all leases that this grantor has no record of have certainly expired, and
+   * their holders have had time to stop. Such leases were granted by this voter before a restart,
+   * or by former voters.
+   */
   private long unknownGrantsExpireAt;
 
-  /** After a pause of this voter, the members have until then to renew their leases. */
+  /**
+   * The time before which no member is reported as overdue. After this voter's process was paused,
+   * the members have until this time to renew their leases.
+   */
   private long noneOverdueUntil;
 
-  /** A member that has sent a renewal, or that a renewal has named as a suspect. */
+  /**
+   * The grantor's record of a member that has sent a renewal, or that another member's renewal has
+   * named as a suspect (a member that may have to be removed).
+   */
   private static final class Grantee {
     private Optional<Renewal> last = Optional.empty();
     private boolean isHolder;
@@ -49,10 +65,14 @@ final class LeaseGrantor {
     private long renewedAt;
     private long suspectedUntil;
 
-    /** When the granted lease ends. From then on, the member may be evicted. */
+    /** The time at which the granted lease expires. From then on, the member may be evicted. */
     private long dueAt;
 
-    /** When the member has surely stopped without a renewal: {@link #dueAt} plus the margins. */
+    /**
+     * The time by which the member has certainly stopped if it has not renewed its lease. This is
+     * {@link #dueAt} plus the time for the member to notice the expiry and stop, with an allowance
+     * for clock drift.
+     */
     private long expiresAt;
   }
 
@@ -73,7 +93,11 @@ final class LeaseGrantor {
             .collect(Collectors.toSet());
   }
 
-  /** The members could not renew their leases here while this voter was paused. */
+  /**
+   * Handles the end of a long pause of this process. The members could not renew their leases with
+   * this voter during the pause, so they are given the duration of one lease before they count as
+   * overdue. The timing of cut links also restarts.
+   */
   void onResumed(long now) {
     noneOverdueUntil = now + settings.lease().toNanos();
     cuts.update(List.of(), now);
@@ -108,8 +132,14 @@ final class LeaseGrantor {
   }
 
   /**
-   * The counterpart of {@link MemberLease#onNothingUnreachable}. The suspect's failure detector may
-   * notice the partition later, for which it gets the time of one more lease.
+   * Records that a renewal has named {@code suspect} as a member that may have to be removed. If
+   * the suspect has never held a lease and was not already suspected, this method also sets its
+   * deadline.
+   *
+   * <p>A member without a lease keeps running for the longest lease duration after it last saw all
+   * members reachable (see {@link MemberLease#onNothingUnreachable}). The deadline allows for that
+   * time plus one more configured lease, because the suspect's own failure detector may notice the
+   * partition later than the reporting member did.
    */
   private void onSuspected(Grantee suspect, long now) {
     if (!suspect.isHolder && now >= suspect.suspectedUntil) {
@@ -123,7 +153,10 @@ final class LeaseGrantor {
     grantee.expiresAt = Math.max(grantee.expiresAt, now + settings.nanosUntilStopped(leaseNanos));
   }
 
-  /** Updates the findings that the grants carry. */
+  /**
+   * Updates the {@link Findings} that are attached to each grant, and forgets members whose leases
+   * expired long ago.
+   */
   void tick(long now) {
     grantees
         .values()
@@ -159,7 +192,11 @@ final class LeaseGrantor {
     findings = new Findings(overdue, ended, expired, uninformed, cutLinks(now));
   }
 
-  /** The transport takes a new process for ended while it still knows the former one. */
+  /**
+   * Returns true if the member's process has exited. The process must have been seen running first,
+   * because the transport reports a new process as ended while it still associates the address with
+   * the previous process.
+   */
   private boolean hasEnded(Grantee grantee) {
     var state =
         grantee
@@ -170,7 +207,11 @@ final class LeaseGrantor {
     return grantee.wasRunning && state == ProcessState.ENDED;
   }
 
-  /** All cut links, as soon as one has been cut for as long as the leases of its ends last. */
+  /**
+   * Returns all cut links, that is, pairs of members that both renew their leases although one of
+   * them receives no heartbeat responses from the other. The result is empty until at least one
+   * link has been cut for as long as the longer lease of its two members.
+   */
   private List<Link> cutLinks(long now) {
     var leases = new LinkedHashMap<Link, Long>();
     for (var uid : grantees.keySet()) {

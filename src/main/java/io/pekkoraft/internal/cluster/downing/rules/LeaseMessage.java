@@ -6,7 +6,11 @@ import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import java.util.List;
 
 /**
- * A message between a member and a voter. It names other members by their uids in Pekko Cluster.
+ * A message of the protocol by which a member of the Pekko Cluster renews its lease, which is its
+ * right to stay in the cluster. The member sends a {@link Renewal} to each voter of the placement
+ * group (the Raft group that replicates the placement table), and each voter responds with a {@link
+ * Grant}. {@link DowningNode} describes the protocol. The messages identify other members by their
+ * Pekko Cluster uids.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
@@ -17,14 +21,18 @@ public sealed interface LeaseMessage {
   String tableId();
 
   /**
-   * Requests a lease.
+   * A member's request to a voter for a new or extended lease.
    *
-   * @param processUid the sender's uid in the transport
-   * @param sentAt by the sender's clock
-   * @param isHolder whether the sender has had a lease, so that it stops when the lease ends
-   * @param evictionCount in the sender's table
-   * @param suspects the members that may have to be removed
-   * @param silent the members that do not answer the sender's heartbeats of Pekko Cluster
+   * @param processUid the uid of the sender's process in the library's transport
+   * @param sentAt the time at which the request was sent, in nanoseconds on the sender's monotonic
+   *     clock
+   * @param leaseNanos the requested duration of the lease
+   * @param isHolder true if a quorum has granted the sender a lease before, which means that the
+   *     sender shuts down when its lease expires
+   * @param evictionCount the number of evictions that the sender's placement table has counted
+   * @param suspects the members that may have to be removed, because they are unreachable, exiting
+   *     or evicted
+   * @param silent the members that do not respond to the sender's Pekko Cluster heartbeats
    */
   record Renewal(
       String tableId,
@@ -39,9 +47,13 @@ public sealed interface LeaseMessage {
       implements LeaseMessage {}
 
   /**
-   * Answers a renewal, with its {@code sentAt} and facts from the voter's placement table.
+   * A voter's response to a {@link Renewal}. The grant echoes the renewal's {@code sentAt}, and
+   * carries the version, the eviction count and the lease quorum of the voter's placement table.
    *
-   * @param leaseNanos counts from {@code sentAt}; {@link #EVICTED} refuses the lease for good
+   * @param voter the number of the voter's data directory
+   * @param to the uid of the member that sent the renewal
+   * @param leaseNanos the duration of the granted lease, counted from {@code sentAt}. The value
+   *     {@link #EVICTED} means that the voter permanently denies the lease
    */
   record Grant(
       String tableId,
@@ -58,13 +70,16 @@ public sealed interface LeaseMessage {
   }
 
   /**
-   * What one voter knows about the members.
+   * The observations of one voter about the members, which the voter attaches to each {@link
+   * Grant}.
    *
-   * @param overdue have not renewed their leases in time
-   * @param ended their processes have ended
-   * @param expired are evicted, and have had time to stop since this voter's last grant ran out
-   * @param uninformed lack an eviction that this voter knows
-   * @param cutLinks between members that both renew their leases; empty until a cut has lasted
+   * @param overdue the members that have not renewed their leases in time
+   * @param ended the members whose processes have exited
+   * @param expired the members that are evicted, and have had time to stop since the last lease
+   *     from this voter expired
+   * @param uninformed the members that have not yet seen an eviction that this voter has seen
+   * @param cutLinks the pairs of members that cannot reach each other, although both renew their
+   *     leases. The list is empty until some link has been cut for the duration of a lease
    */
   record Findings(
       List<Long> overdue,
@@ -76,7 +91,10 @@ public sealed interface LeaseMessage {
         new Findings(List.of(), List.of(), List.of(), List.of(), List.of());
   }
 
-  /** Two members, the lower uid first. */
+  /**
+   * The network link between two members, which are identified by their uids. The lower uid comes
+   * first.
+   */
   record Link(long one, long other) {
     static Link between(long one, long other) {
       return new Link(Math.min(one, other), Math.max(one, other));

@@ -9,10 +9,17 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The data directories that grant leases: the voters of the placement group. While one of them
- * moves, a quorum is a majority both before and after the move (§6). The placement driver changes
- * the voters only when most of them have saved a table with the move, so outdated voters never form
- * a quorum on their own.
+ * The voters that grant member leases (the right to stay in the Pekko Cluster), and the rule for
+ * what counts as a quorum of them. They are the voters of the placement group, the Raft group that
+ * replicates the placement table. A voter is identified by the number of its data directory.
+ *
+ * <p>While a replica of the placement group is moving to another data directory, a quorum needs a
+ * majority of both the old and the new voters, as in joint consensus (§6). The placement driver,
+ * which carries out such moves, changes the voters only when a majority of them has saved a table
+ * that contains the move. Voters with an outdated table therefore never form a quorum on their own.
+ *
+ * @param before the voters before the move
+ * @param after the voters after the move, or the same as {@code before} if no move is in progress
  */
 public record LeaseQuorum(List<Integer> before, List<Integer> after) {
   public static LeaseQuorum of(PlacementTable table) {
@@ -41,7 +48,10 @@ public record LeaseQuorum(List<Integer> before, List<Integer> after) {
     return reached(voter -> vote.test(voter) ? 1 : 0) == 1;
   }
 
-  /** The highest value that a quorum has reached. */
+  /**
+   * Returns the highest number that a quorum has reached: for every voter in some quorum, {@code
+   * value} returns at least that number.
+   */
   long reached(ToLongFunction<Integer> value) {
     return Math.min(reachedByMost(before, value), reachedByMost(after, value));
   }

@@ -13,14 +13,28 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * A member's right to stay in the cluster. It lasts as long as the grants of a quorum, each counted
- * from the moment at which the member requested it. Times are nanoseconds since the node's start.
+ * This node's member lease, which is its right to stay in the Pekko Cluster. {@link DowningNode}
+ * downs the node when the lease expires, and its class comment describes the protocol.
+ *
+ * <p>The node requests the lease from the voters of the placement group (see {@link LeaseQuorum}),
+ * and this class collects their grants. The lease is valid as long as the grants of a quorum are
+ * valid. Each grant is counted from the moment at which the node sent its request, so a delayed
+ * response cannot lengthen the lease. For example, if two of three voters grant 5 s in response to
+ * a request sent at 10 s, the lease expires at 15 s. Times are in nanoseconds since the node
+ * started.
  */
 final class MemberLease {
-  /** A lease lasts for this many of the longest recent gaps between renewals. */
+  /**
+   * The factor by which the longest recent gap between successful renewals is multiplied to compute
+   * the lease duration to request. The result is limited to the range from the configured lease to
+   * the maximum lease.
+   */
   private static final int GAPS_PER_LEASE = 4;
 
-  /** A renewal is never skipped once this part of the configured lease has passed. */
+  /**
+   * The divisor that limits the skipping of renewals. With the value 10, a renewal is never skipped
+   * once a tenth of the configured lease has passed since the last successful renewal.
+   */
   private static final int SKIPPED_PART_OF_LEASE = 10;
 
   private final DowningSettings settings;
@@ -30,30 +44,44 @@ final class MemberLease {
 
   private final RecentDelays gaps = new RecentDelays();
 
-  /** From the newest table of this node or a voter, so that the lease needs no working disk. */
+  /**
+   * The voters that grant the lease, according to the newest placement table that this node has
+   * adopted or that a voter has reported in a grant. Because grants also update the quorum, the
+   * node can keep its lease even if its own disk cannot save a new table.
+   */
   private LeaseQuorum quorum;
 
   private long tableVersion;
   private long evictionCount;
 
-  /** When the latest renewal was sent that a quorum has answered. */
+  /** The send time of the latest renewal that a quorum has answered. */
   private long renewedAt;
 
-  /** When the member last skipped a renewal. The time before that does not count as a delay. */
+  /**
+   * The time at which the member last skipped a renewal on purpose. The period before this time
+   * does not count as part of a gap between renewals.
+   */
   private long skippedAt;
 
-  /** When the member must stop. Once the lease is held, it never decreases. */
+  /**
+   * The time at which the lease expires and the member must stop. Once a quorum has granted the
+   * lease, this time never decreases.
+   */
   private long endsAt;
 
-  /** Whether a quorum has ever granted the lease. It stays true when the lease has ended. */
+  /**
+   * True if a quorum has ever granted the lease. The flag stays true after the lease has expired.
+   */
   private boolean isHeld;
 
   /**
-   * Whether the member is evicted, or has missed so many evictions that its own may be among them.
+   * True if a voter has reported that this member is evicted. The flag is also set if the member
+   * has missed more evictions than the placement table keeps, because its own eviction may have
+   * been dropped from the table.
    */
   private boolean isRefused;
 
-  /** Whether {@link #onResumed} has extended the lease since its last renewal. */
+  /** True if {@link #onResumed} has extended the lease since the last successful renewal. */
   private boolean hasUsedGrace;
 
   MemberLease(DowningSettings settings) {
@@ -76,7 +104,8 @@ final class MemberLease {
         grant.voter(), grant, (known, next) -> known.sentAt() > next.sentAt() ? known : next);
     var renewed = reached(Grant::sentAt);
     if (renewed > renewedAt) {
-      // A new member begins with the longest lease, because a starting JVM is slow.
+      // Record the maximum gap for the first grant, so that a new member starts with the longest
+      // lease, because a starting JVM is slow.
       var gap = isHeld ? now - Math.max(renewedAt, skippedAt) : settings.maxLeaseNanos();
       gaps.add(Duration.ofNanos(gap), now);
       renewedAt = renewed;
@@ -95,8 +124,10 @@ final class MemberLease {
   }
 
   /**
-   * Records that this node is no member yet, or that all members are reachable. That stands in for
-   * the first lease, because a new cluster has members before it has a placement group.
+   * Records that this node has not joined the cluster yet, or that all members are reachable. Until
+   * a quorum has granted the first lease, each call lets the node stay for the longest lease
+   * duration. This is necessary because a new cluster has members before it has a placement group
+   * that could grant leases.
    */
   void onNothingUnreachable(long now) {
     if (!isHeld) {
@@ -104,7 +135,12 @@ final class MemberLease {
     }
   }
 
-  /** All nodes may have been paused, so the member gets one chance to ask the voters. */
+  /**
+   * Handles the end of a long pause of this process by letting the lease last for at least one more
+   * configured lease duration. All nodes may have been paused together, so the member is given a
+   * chance to ask the voters before it downs itself. The lease is extended in this way only once
+   * between successful renewals.
+   */
   void onResumed(long now) {
     if (!hasUsedGrace) {
       hasUsedGrace = true;
@@ -113,8 +149,10 @@ final class MemberLease {
   }
 
   /**
-   * Whether a quorum has granted the lease very recently, and no voter has reported a finding. Even
-   * with a long lease, the renewals must stay frequent enough to count as recent at the voters.
+   * Returns true if the next renewal can be skipped, because a quorum has granted the lease very
+   * recently and no voter has reported a finding about any member. Even with a long lease, renewals
+   * must remain frequent enough for the voters to consider them up to date ({@link
+   * DowningNode#RECENT_NANOS}).
    */
   boolean needsNoRenewal(long now) {
     var limit =
@@ -149,7 +187,10 @@ final class MemberLease {
     return quorum;
   }
 
-  /** Whether a quorum confirms that these members know this many evictions. */
+  /**
+   * Returns true if a quorum of voters confirms that all the given members have seen at least
+   * {@code evictions} evictions.
+   */
   boolean areInformed(List<Long> members, long evictions) {
     return reached(
             grant ->
@@ -159,7 +200,11 @@ final class MemberLease {
         >= evictions;
   }
 
-  /** A voter's findings, if they are recent and the voter knows the current quorum. */
+  /**
+   * Returns the findings in the latest grant of {@code voter}. The result is {@code Findings.NONE}
+   * if the voter has sent no recent grant, or if the grant names a lease quorum other than the
+   * current quorum.
+   */
   Findings findingsOf(int voter, long now) {
     var grant = grants.get(voter);
     return grant != null

@@ -3,17 +3,20 @@ package io.pekkoraft.internal.cluster.downing.rules;
 import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 
 /**
- * A member of the Pekko Cluster, as this node sees it.
+ * The state of a member of the Pekko Cluster, as this node sees it. {@link DowningNode} bases its
+ * decisions on these states.
  *
- * @param isReachable whether it answers the heartbeats of all members, according to Pekko's gossip
- * @param answers whether it answers the heartbeats of this node
+ * @param isReachable true if no member has reported this member as unreachable, according to
+ *     Pekko's gossip
+ * @param answers true if this node's own failure detector considers the member available, normally
+ *     because the member responds to this node's heartbeats
  */
 public record MemberState(
     NodeIncarnation node, Status status, boolean isReachable, boolean answers) {
   public enum Status {
-    /** Includes weakly up. */
+    /** The member is joining or weakly up. */
     JOINING,
-    /** Includes leaving. */
+    /** The member is up or leaving. */
     UP,
     EXITING,
     DOWN

@@ -13,9 +13,18 @@ import org.apache.pekko.management.cluster.bootstrap.SeedNodesObservation;
 import scala.concurrent.Future;
 
 /**
- * Connects Cluster Bootstrap to the placement. Pekko Discovery finds only management ports;
- * Bootstrap asks each for the address of its node, even while it has too few of them to form a
- * cluster. Only Bootstrap loads this class.
+ * The join decider for Pekko Cluster Bootstrap that connects Bootstrap to the placement, through
+ * the {@link BootstrapState}. It delegates to Pekko's standard decider, and adds two things:
+ *
+ * <ul>
+ *   <li>It passes the discovered node addresses to the placement. Pekko Discovery finds only
+ *       management ports, but Bootstrap asks each port for the address of its node, even while it
+ *       has found too few nodes to form a cluster.
+ *   <li>When the placement has restricted Bootstrap to joining, it keeps Bootstrap probing until an
+ *       existing cluster is found. This prevents a restarted node from forming a second cluster.
+ * </ul>
+ *
+ * <p>Only Bootstrap loads this class, because Bootstrap is an optional dependency.
  */
 public final class BootstrapDecider implements JoinDecider {
   private final JoinDecider standard;

@@ -4,8 +4,9 @@ import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * What the {@link BootstrapDecider} and the placement tell each other. Either may start first.
- * Thread-safe.
+ * The state that the {@link BootstrapDecider} shares with the placement: the nodes that Cluster
+ * Bootstrap has discovered, and whether Bootstrap may form a new Pekko Cluster. The state is an
+ * actor system extension, because either side may start first. Thread-safe.
  */
 final class BootstrapState implements Extension {
   static final ExtensionKey<BootstrapState> ID = new ExtensionKey<>(system -> new BootstrapState());

@@ -15,11 +15,18 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.util.Version;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Implements {@link PekkoCluster} with Pekko's cluster extension. */
+/**
+ * The production implementation of {@link PekkoCluster}, which delegates to Pekko's cluster
+ * extension.
+ *
+ * @param role the cluster role of the nodes with a data directory, or an empty string if all nodes
+ *     have a data directory
+ */
 record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluster {
   private static final String BOOTSTRAP = "pekko.management.cluster.bootstrap.";
 
-  // Names, because one class needs optional dependencies, and the other is in a higher layer.
+  // These classes are referenced by name, because BootstrapDecider needs optional dependencies, and
+  // QuorumDowningProvider is in a higher layer.
   private static final String DECIDER =
       "io.pekkoraft.internal.cluster.placement.cluster.BootstrapDecider";
   private static final String PROVIDER =
@@ -47,7 +54,8 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
     var gone = Set.of(MemberStatus.down(), MemberStatus.removed());
     return StreamSupport.stream(state.getMembers().spliterator(), false)
         .filter(member -> !gone.contains(member.status()))
-        // Pekko can't compare the ages of members in different data centers.
+        // Omit the members of other data centers, because Pekko cannot compare the ages of members
+        // in different data centers.
         .filter(member -> member.dataCenter().equals(cluster().selfDataCenter()))
         .sorted(Member.ageOrdering())
         .map(
@@ -92,7 +100,7 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
 
   @Override
   public boolean usesBootstrap() {
-    // The settings exist only with Bootstrap and Discovery on the class path.
+    // These settings exist only if Cluster Bootstrap and Pekko Discovery are on the class path.
     var config = system.settings().config();
     return seedNodes().isEmpty()
         && config.hasPath(BOOTSTRAP + "new-cluster-enabled")

@@ -13,19 +13,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the {@link FoundingRules} to this node, each when it has held for some time. Not
- * thread-safe.
+ * Decides when this node forms a new Pekko Cluster, for example after all nodes were restarted. The
+ * {@link ClusterJoiner} calls it on each tick. The {@link FoundingRules} define the conditions, and
+ * this class adds the waiting times for which each condition must hold. Not thread-safe.
+ *
+ * <p>A cluster is replaced in two steps:
+ *
+ * <ol>
+ *   <li>The node that leads the placement group finds that none of the members recorded in the
+ *       placement table is reachable. After {@link #SEARCH_TIME}, or immediately if all members are
+ *       known to have restarted, it commits a table that evicts those members and records this node
+ *       as the founding member of the next cluster.
+ *   <li>The founding member waits until the former members' leases have expired, and then forms the
+ *       cluster. A member lease is the time-limited permission to keep running that a member must
+ *       renew with the placement group.
+ * </ol>
+ *
+ * <p>While the recorded cluster exists, the leader of the placement group uses this class to keep
+ * the member list in the table up to date.
  */
 final class ClusterFounder {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterFounder.class);
 
-  /** How long the leader of the placement group looks for a recorded member that may still run. */
+  /**
+   * How long the leader of the placement group searches for a recorded member that may still be
+   * running, before it replaces the cluster.
+   */
   private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
 
-  /** The time in which a member that joined too late to be recorded would report. */
+  /**
+   * How long the founding member waits if no former member can still hold a lease. This gives a
+   * member that joined too late to be recorded in the table the time to send a report.
+   */
   private static final Duration REPORT_TIME = Duration.ofSeconds(1);
 
-  /** After a longer pause of this process, its table and the reports may be outdated. */
+  /**
+   * The longest interval between two ticks after which this node still acts on its information. If
+   * the process was paused for longer, its placement table and the node reports may be outdated, so
+   * the waiting times start again.
+   */
   private static final Duration MAX_TICK_GAP = Duration.ofSeconds(2);
 
   private final PekkoCluster cluster;
@@ -36,12 +62,18 @@ final class ClusterFounder {
   private CompletableFuture<?> storing = CompletableFuture.completedFuture(null);
   private long lastTickNanos;
 
-  /** Each wait is logged once. */
+  /**
+   * True once the search for recorded members has been logged. This flag and the next one ensure
+   * that each of the two waits is logged only once.
+   */
   private boolean hasLoggedSearch;
 
   private boolean hasLoggedLeases;
 
-  /** The version of the first table in which this node was the founder. */
+  /**
+   * The version of the first placement table in which this node saw itself recorded as the founding
+   * member, or {@code Long.MAX_VALUE} if there was no such table.
+   */
   private long foundingVersion = Long.MAX_VALUE;
 
   ClusterFounder(
@@ -53,7 +85,11 @@ final class ClusterFounder {
     this.store = store;
   }
 
-  /** Returns whether this node founds the cluster now. Do not call it on an evicted node. */
+  /**
+   * Updates the recorded members if this node leads the placement group, and returns true if this
+   * node should form a new Pekko Cluster now. Do not call this method on a node that has been
+   * evicted.
+   */
   boolean tick(ClusterRules known, long nowNanos) {
     var rules = new FoundingRules(known);
     var table = known.table();

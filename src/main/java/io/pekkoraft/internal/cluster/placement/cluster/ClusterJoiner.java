@@ -17,15 +17,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings this node into the one Pekko Cluster of its placement table. If there is none, the {@link
- * ClusterFounder} decides which node founds it. Not thread-safe.
+ * Makes this node join the Pekko Cluster to which the other nodes of its placement table belong. If
+ * no such cluster exists, the {@link ClusterFounder} decides which node forms it. The placement
+ * actor calls this class on its ticks. Not thread-safe.
+ *
+ * <p>Seed nodes alone are not sufficient for this. For example, a restarted first seed node that
+ * cannot reach the other seed nodes would form a second cluster, and singletons and shards would
+ * then run twice. This class instead finds the existing members from the reports that the nodes
+ * exchange over the library's own transport.
  */
 public final class ClusterJoiner {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterJoiner.class);
 
   /**
-   * The pause between attempts to join doubles, because Pekko ignores late replies to the previous
-   * attempt.
+   * The pause before the first retry of a join. The pause doubles with each retry, up to {@link
+   * #MAX_PAUSE}, because Pekko ignores a late reply to the previous attempt once a new attempt has
+   * started.
    */
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 
@@ -40,8 +47,11 @@ public final class ClusterJoiner {
   private long lastAttemptNanos;
 
   /**
-   * @param wallMillis dates the evictions
-   * @param store stores the next version of the table in the placement group
+   * Creates the joiner for this node.
+   *
+   * @param wallMillis returns the wall-clock time in milliseconds, which is used for the timestamps
+   *     of evictions
+   * @param store stores the next version of the placement table in the placement group
    */
   public ClusterJoiner(
       PekkoCluster cluster,
@@ -52,9 +62,11 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Takes the steps that are due. Call it several times a second.
+   * Joins or forms a cluster, or retries the last attempt, if such a step is due. Call this method
+   * several times a second.
    *
-   * @return a warning if the nodes are not in one cluster
+   * @return a warning if this node has not joined a cluster, or if the nodes are in more than one
+   *     cluster
    */
   public Optional<String> tick(
       NodeDirectory directory, Optional<PlacementTable> table, long nowNanos) {
@@ -85,8 +97,10 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Whether the founder of a later cluster would wait for this node to stop. With the provider of
-   * another library, the placement group founds none, and records no members.
+   * Returns true if a node that later forms a replacement cluster would first wait for this node to
+   * stop (see {@link FoundingRules#isKnownToFounders}). The result is always true with the downing
+   * provider of another library, because the placement group then neither replaces clusters nor
+   * records members.
    */
   public boolean isKnownToFounders(NodeDirectory directory, PlacementTable table) {
     return cluster.provider() == Provider.OTHER
@@ -95,8 +109,11 @@ public final class ClusterJoiner {
   }
 
   /**
-   * Only the very first cluster is founded without a commit. A node without a table may have lost
-   * its disk, or have none, so all seed nodes must confirm that this is the first start.
+   * Joins or forms a cluster through the seed nodes while this node has no placement table. Only
+   * the very first cluster is formed without a commit in the placement group. A missing table does
+   * not prove that this is the first start, because the node may have lost its disk, or may have no
+   * data directory. The first seed node therefore forms a cluster only after all seed nodes have
+   * reported that they have no table.
    */
   private void followSeedNodes(NodeDirectory directory, long nowNanos) {
     var self = directory.self().address();
@@ -117,13 +134,16 @@ public final class ClusterJoiner {
 
   private void followPlacementGroup(ClusterRules rules, long nowNanos) {
     var self = rules.directory().self();
-    // A node without a data directory may have kept its table while all directories were emptied.
+    // Restrict Cluster Bootstrap to joining only if some node with this table has a data directory.
+    // A node without a data directory may have kept its table while all directories were emptied,
+    // and Bootstrap must then be able to form a new cluster.
     cluster.restrictBootstrap(rules.nodes().anyMatch(node -> node.dataDir().isPresent()));
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {
       joinOrFound(rules, founder.tick(rules, nowNanos), nowNanos);
     } else if (!self.hasJoined()) {
-      // The downing provider ends only members.
+      // Shut this evicted node down here, because it has not joined, and the downing provider only
+      // stops cluster members.
       LOG.error(
           "Node {} shuts down. It was evicted because {}. Restart it with the same data directory.",
           self.address(),
@@ -155,12 +175,18 @@ public final class ClusterJoiner {
     }
   }
 
-  /** The list omits this node, so that it forms no cluster on its own. */
+  /**
+   * Tries to join through the other seed nodes. This node is omitted from the list, so that it
+   * cannot form a cluster on its own.
+   */
   private void joinOtherSeedNodes(Address self, long nowNanos) {
     join(cluster.seedNodes().stream().filter(seed -> !seed.equals(self)).toList(), nowNanos);
   }
 
-  /** Joins as Pekko or Bootstrap would, which retry only once per {@code seed-node-timeout}. */
+  /**
+   * Joins through the seed nodes, or through the members that Cluster Bootstrap has discovered.
+   * Pekko and Bootstrap would do the same, but they retry only once per {@code seed-node-timeout}.
+   */
   private void joinSeedNodes(Address self, long nowNanos) {
     var seeds = cluster.seedNodes();
     if (seeds.isEmpty()) {
@@ -168,7 +194,8 @@ public final class ClusterJoiner {
           cluster.discovered().members().stream().filter(node -> !node.equals(self)).toList(),
           nowNanos);
     } else if (seeds.indexOf(self) != 0 || !joinTargets.isEmpty() && !joinTargets.equals(seeds)) {
-      // A retry would restart the time after which the first seed node founds a cluster.
+      // The first seed node makes this call only to replace an attempt with other targets, because
+      // a retry would restart the timeout after which that node forms a new cluster.
       join(seeds, nowNanos);
     }
   }
@@ -177,7 +204,11 @@ public final class ClusterJoiner {
     return nodes.stream().map(NodeReport::address).toList();
   }
 
-  /** Any member can answer, so hearing of further or fewer ones is no reason for a new attempt. */
+  /**
+   * Tries to join through known cluster members. Any member can answer a join request, so a changed
+   * member list does not trigger an immediate new attempt as long as it overlaps with the previous
+   * list.
+   */
   private void joinMembers(List<Address> members, long nowNanos) {
     attempt(members, areTargetsMembers && !Collections.disjoint(members, joinTargets), nowNanos);
     areTargetsMembers |= !members.isEmpty();

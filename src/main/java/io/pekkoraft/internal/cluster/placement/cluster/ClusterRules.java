@@ -10,8 +10,11 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * Sorts the nodes of a placement table into Pekko Clusters, from their reports. Pure.
+ * Determines from the nodes' reports which Pekko Clusters exist among the nodes that share a
+ * placement table, and which of these clusters is the main one. Normally all nodes are in one
+ * cluster. The methods have no side effects.
  *
+ * @param directory the latest reports of this node and of the nodes that it can reach
  * @param seeds the configured seed nodes
  */
 record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address> seeds) {
@@ -20,7 +23,10 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
   private static final Comparator<NodeReport> DATA_DIRS_FIRST =
       Comparator.comparing(NodeReport::open).reversed().thenComparing(BY_ADDRESS);
 
-  /** The nodes that this node reaches, including itself, without the evicted ones. */
+  /**
+   * Returns the reports of this node and of the reachable nodes that share its placement table,
+   * except for evicted nodes.
+   */
   Stream<NodeReport> nodes() {
     return directory.sharingTable().stream()
         .filter(node -> table.evictionOf(node.incarnation()).isEmpty());
@@ -30,16 +36,21 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
     return nodes().filter(NodeReport::hasJoined);
   }
 
-  /** The nodes that count a node as a member of their cluster. */
+  /**
+   * Returns the reports of the nodes that list the given node as a member of their Pekko Cluster.
+   */
   private List<NodeReport> clusterOf(NodeReport node) {
     return joined().filter(other -> other.hasMember(node)).toList();
   }
 
   /**
-   * The nodes of the cluster that all should be in: the one that the table records, or else the
-   * largest one with a seed node, because restarted nodes join through the seed nodes. Data
-   * directories count first, because nodes without one need not reach each other. Empty if no node
-   * has joined a cluster.
+   * Returns the nodes of the main cluster, which is the Pekko Cluster to which all nodes should
+   * belong. The list is empty if no node has joined a cluster.
+   *
+   * <p>The main cluster is the cluster whose members the placement table records. Failing that, a
+   * cluster with a seed node is preferred, because restarted nodes join through the seed nodes, and
+   * then the largest cluster. Size is measured first by the nodes with a data directory, because
+   * nodes without a data directory do not necessarily exchange reports with each other.
    */
   List<NodeReport> mainCluster() {
     return joined()
@@ -55,8 +66,9 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
   }
 
   /**
-   * Whether the table records a member of this cluster. An incarnation joins only one cluster in
-   * its life.
+   * Returns true if the placement table records at least one member of the given cluster. One
+   * member is sufficient to identify the cluster, because an incarnation (one run of a node) never
+   * joins more than one cluster.
    */
   boolean isRecorded(List<NodeReport> cluster) {
     return table.members().stream().anyMatch(member -> hasMember(cluster, member.uid()));
@@ -67,8 +79,9 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
   }
 
   /**
-   * The {@link #strays} whose cluster shares no member with the main one. A late report can't
-   * explain that.
+   * Returns the {@link #strays} whose cluster has no member in common with the main cluster. A
+   * delayed report can make a node look like a stray, but cannot explain disjoint member lists, so
+   * these nodes really are in a second cluster.
    */
   List<NodeReport> secondCluster() {
     var main = mainCluster();
@@ -81,7 +94,11 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
     return nodes.stream().map(NodeReport::address).anyMatch(seeds::contains);
   }
 
-  /** The nodes in other clusters than the main one. Pekko can't merge clusters. */
+  /**
+   * Returns the nodes that have joined a Pekko Cluster, but that no node of the main cluster lists
+   * as a member. Pekko cannot merge clusters, so a node in another cluster has to restart before it
+   * can join the main cluster.
+   */
   List<NodeReport> strays() {
     var main = mainCluster();
     return joined()

@@ -4,14 +4,31 @@ import com.typesafe.config.Config;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
 import java.time.Duration;
 
-/** The section {@code pekko-raft.downing}, and {@code pekko-raft.reads.max-clock-drift}. */
+/**
+ * The settings of the library's downing provider, from the section {@code pekko-raft.downing} and
+ * from {@code pekko-raft.reads.max-clock-drift}.
+ *
+ * <p>With this provider, each member of the Pekko Cluster holds a <em>member lease</em>, which it
+ * renews with the voters of the placement group (the Raft group that stores the placement table). A
+ * member that cannot renew its lease downs itself, so the other members can take over its
+ * singletons and shards after the lease has expired.
+ *
+ * @param lease the normal duration of a member lease, from 2 seconds to 1 hour
+ * @param stopMargin how long the singletons and entities of a member have to stop after its lease
+ *     has expired, from 0 seconds to 1 hour
+ * @param trustRefusedConnections true to down a member without waiting for its lease if a quorum
+ *     sees that the member has closed its connections and refuses new connections
+ * @param maxClockDrift the maximum fraction by which a node's clock may run fast or slow
+ */
 public record DowningSettings(
     Duration lease, Duration stopMargin, boolean trustRefusedConnections, double maxClockDrift) {
-  /** How often a member checks its lease. */
+  /** The interval at which a member checks whether its lease has expired. */
   public static final Duration TICK_INTERVAL = Duration.ofMillis(100);
 
   /**
-   * @throws IllegalArgumentException if a setting is out of its range
+   * Validates the settings.
+   *
+   * @throws IllegalArgumentException if a setting is out of range
    */
   public DowningSettings {
     requireRange("lease", lease, 2);
@@ -40,12 +57,19 @@ public record DowningSettings(
     }
   }
 
-  /** The longest member lease that a node requests and a voter grants. */
+  /**
+   * Returns the duration, in nanoseconds, of the longest member lease that a node requests and a
+   * voter of the placement group grants.
+   */
   public long maxLeaseNanos() {
     return 3 * lease.toNanos();
   }
 
-  /** How long a voter with a fast clock waits until a holder with a slow clock has stopped. */
+  /**
+   * Returns how many nanoseconds a voter must wait after granting a lease of the given duration
+   * until the lease holder has certainly stopped. The result adds the tick interval and the stop
+   * margin, and assumes that the voter's clock runs fast and the holder's clock runs slow.
+   */
   public long nanosUntilStopped(long leaseNanos) {
     var holderNanos = leaseNanos + TICK_INTERVAL.toNanos() + stopMargin.toNanos();
     return (long) (holderNanos * (1 + maxClockDrift) / (1 - maxClockDrift));

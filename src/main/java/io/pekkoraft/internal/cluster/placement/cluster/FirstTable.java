@@ -8,13 +8,20 @@ import java.util.List;
 import org.apache.pekko.actor.Address;
 
 /**
- * Decides when a new cluster gets its first placement table. This is the only step for which the
- * replicas wait for Pekko Cluster, which chooses the one node that creates the table.
+ * Decides when a new cluster creates its first placement table, which assigns the replicas of all
+ * groups to data directories. This is the only step for which the replicas depend on Pekko Cluster:
+ * its membership selects the single node that creates the table, namely the oldest member with a
+ * data directory.
  *
+ * @param directory the latest reports of this node and of the nodes that it can reach
+ * @param members the members of the Pekko Cluster, oldest first
  * @param replicas the number of replicas of each group
  */
 public record FirstTable(NodeDirectory directory, List<ClusterMember> members, int replicas) {
-  /** The data directories of the members that are up, the oldest first. */
+  /**
+   * Returns the data directories of the cluster members that are up, starting with the oldest
+   * member.
+   */
   public List<DataDir> dataDirs() {
     return members.stream()
         .filter(ClusterMember::isUp)
@@ -32,8 +39,10 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
   }
 
   /**
-   * Whether this node creates the table now: it is the oldest with a data directory, and no
-   * directory has a table.
+   * Returns true if this node should create the first table now. This node must be the oldest
+   * member with a data directory, and at least {@code replicas} directories must be up, all with
+   * distinct ids. In addition, every reachable member that may have a directory must have reported,
+   * and no other node with a directory may have a table already.
    */
   public boolean isDue() {
     var dataDirs = dataDirs();
@@ -45,14 +54,19 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
             .allMatch(node -> node.dataDir().isEmpty() || node.table().equals(TableSummary.NONE));
   }
 
-  /** The newest format version that all nodes support. */
+  /**
+   * Returns the newest format version that this node and all reachable nodes support. The first
+   * table uses it as the active version.
+   */
   public int formatVersion() {
     return directory.others().stream()
         .mapToInt(node -> node.formats().newest())
         .reduce(directory.self().formats().newest(), Math::min);
   }
 
-  /** Describes what the first table waits for. */
+  /**
+   * Returns a message for the operator that explains why the first table has not been created yet.
+   */
   public String describeWait() {
     var silent = silentMembers();
     return "This node knows no placement yet. If the cluster has none, it is created when "

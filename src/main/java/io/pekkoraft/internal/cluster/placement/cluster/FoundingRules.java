@@ -9,12 +9,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Pure rules by which the placement group decides which Pekko Cluster is the only one. They apply
- * unless the application has the downing provider of another library.
+ * The rules by which the placement group ensures that only one Pekko Cluster exists. The placement
+ * group is the Raft group that stores the placement table. The methods have no side effects, and
+ * {@link ClusterFounder} acts on their results. The rules do not apply if the application uses the
+ * downing provider of another library.
  *
- * <p>The table records the members. If none of them is reachable, one entry evicts them all and
- * records a founder. Once a quorum of the voters has that entry, no former member can renew its
- * member lease, so the founder only has to wait until the last lease has expired.
+ * <p>The table records the members of the cluster. Each member holds a <em>member lease</em>, which
+ * it must renew with a quorum of the placement group's voters, and stops when the lease expires. If
+ * no recorded member is reachable, for example after a restart of all nodes, a single log entry
+ * evicts all of them and records a <em>founding member</em>, the node that may form the next
+ * cluster. Once a quorum of the voters has that entry, no former member can renew its lease. The
+ * founding member therefore only has to wait until the last lease has expired.
  */
 record FoundingRules(ClusterRules rules) {
   private PlacementTable table() {
@@ -25,14 +30,17 @@ record FoundingRules(ClusterRules rules) {
     return rules.directory().self();
   }
 
-  /** Whether the table records this node, although no reachable node has joined a cluster. */
+  /**
+   * Returns true if this node is the founding member of the next cluster: the table records this
+   * node as a member, although no reachable node has joined a cluster.
+   */
   boolean isFounder() {
     return table().members().contains(self().incarnation()) && rules.mainCluster().isEmpty();
   }
 
   /**
-   * Whether this node reaches a quorum of the placement group's voters that has at least this
-   * version of the table.
+   * Returns true if a quorum of the placement group's voters is reachable from this node and has at
+   * least the given version of the table.
    */
   boolean hasQuorumWith(long version) {
     var informed =
@@ -44,14 +52,20 @@ record FoundingRules(ClusterRules rules) {
         .hasQuorumOn(PlacementTable.GROUP, PlacementRules.dataDirNumbers(table(), informed));
   }
 
-  /** Whether this node reaches a quorum, but neither the recorded cluster nor its founder. */
+  /**
+   * Returns true if this node can reach a quorum of the placement group, but neither the cluster
+   * that the table records nor a recorded founding member.
+   */
   boolean isClusterMissing() {
     return hasQuorumWith(1)
         && !rules.isRecorded(rules.mainCluster())
         && rules.nodes().map(NodeReport::incarnation).noneMatch(table().members()::contains);
   }
 
-  /** Those of these members that may still run, because no other incarnation has their address. */
+  /**
+   * Returns those of the given members that may still be running. A member is known to have stopped
+   * only if a different incarnation (another run of a node) now reports from its address.
+   */
   List<NodeIncarnation> notRestarted(List<NodeIncarnation> members) {
     return members.stream()
         .filter(
@@ -65,9 +79,11 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * The nodes that may still hold a member lease of a replaced cluster: the addresses of its
-   * members that have not restarted, and of the absent data directories, whose nodes may have
-   * joined too late to be recorded. A restored directory has only the name of its node.
+   * Returns the addresses of the nodes that may still hold a member lease of a replaced cluster.
+   * These are the former members that are not known to have restarted, and the nodes of unreachable
+   * data directories that are not marked as lost, because such a node may have joined too late to
+   * be recorded. A directory that was restored from a backup may have no address yet, and is then
+   * listed by its node name.
    */
   List<String> possibleLeaseHolders() {
     var present = rules.directory().present();
@@ -83,8 +99,10 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * Whether a later founder would count this node among the {@link #possibleLeaseHolders}. Until
-   * then, the node could outlive its cluster unnoticed, so it must not use the event store.
+   * Returns true if the founding member of a later cluster would count this node among the {@link
+   * #possibleLeaseHolders}, because the table records either this node or its data directory. Until
+   * then, this node could keep running unnoticed after its cluster has been replaced, so it must
+   * not use the event store.
    */
   boolean isKnownToFounders() {
     return table().members().contains(self().incarnation())
@@ -95,8 +113,10 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * Replaces a missing cluster by the one that a first seed node or Cluster Bootstrap has founded,
-   * or else makes this node the founder.
+   * Returns a table that evicts the members of the missing cluster and records a replacement. If a
+   * first seed node or Cluster Bootstrap has already formed another cluster, the table records that
+   * cluster. Otherwise it records this node as the founding member, or is returned unchanged if
+   * {@code mayFound} is false.
    */
   PlacementTable withNewCluster(boolean mayFound, long timeMillis) {
     var members = incarnations(rules.mainCluster());
@@ -107,7 +127,11 @@ record FoundingRules(ClusterRules rules) {
     return members.isEmpty() ? next.withFounder(self().incarnation()) : next.withMembers(members);
   }
 
-  /** Updates the members of the recorded cluster, and evicts those of any other. */
+  /**
+   * Returns a table that lists the current members of the recorded cluster, and evicts the members
+   * of any second cluster. The table is returned unchanged if the recorded cluster is not
+   * reachable.
+   */
   PlacementTable withCurrentMembers(long timeMillis) {
     var main = rules.mainCluster();
     if (!rules.isRecorded(main)) {

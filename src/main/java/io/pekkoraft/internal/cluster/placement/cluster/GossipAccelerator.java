@@ -36,7 +36,7 @@ public final class GossipAccelerator extends AbstractActorWithTimers {
     this.trigger = trigger;
   }
 
-  /** Starts the actor. Call it once, in an actor system that has a Pekko Cluster. */
+  /** Starts the actor. Call this method once, in an actor system that runs Pekko Cluster. */
   public static void start(ActorSystem<?> system) {
     var trigger = GossipTrigger.of(system);
     if (trigger.isEmpty()) {
@@ -64,7 +64,10 @@ public final class GossipAccelerator extends AbstractActorWithTimers {
         .build();
   }
 
-  /** Does not check the cluster's state, which may not include the event yet. */
+  /**
+   * Starts the extra gossip unless it is already running. The method does not check whether the
+   * cluster is stable, because {@code cluster.state()} may not reflect the event yet.
+   */
   private void onClusterEvent() {
     if (!getTimers().isTimerActive(Tick.class)) {
       gossip();

@@ -7,7 +7,11 @@ import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import java.util.Optional;
 
 /**
- * Describes this node's place in the Pekko Cluster, for the log, the health checks and the status.
+ * Explains problems with this node's membership in the Pekko Cluster, for example that the node has
+ * not joined, or that a second cluster exists. The messages are used in the log, the health checks
+ * and the status.
+ *
+ * @param directory the latest reports of this node and of the nodes that it can reach
  */
 public record MembershipDiagnosis(
     PekkoCluster cluster, NodeDirectory directory, PlacementTable table) {
@@ -15,7 +19,11 @@ public record MembershipDiagnosis(
     return new ClusterRules(directory, table, cluster.seedNodes());
   }
 
-  /** Why the application can't serve on this node, which needs a member that is up. */
+  /**
+   * Returns the reason why the application cannot serve requests on this node, or empty if it can.
+   * The node must be a member of the main Pekko Cluster with the status Up, and must not have been
+   * evicted.
+   */
   public Optional<String> readinessProblem() {
     var self = directory.self();
     var eviction = table.evictionOf(self.incarnation());
@@ -36,7 +44,10 @@ public record MembershipDiagnosis(
                 + " start or down the unreachable members.");
   }
 
-  /** Present if this node is in no cluster, or the nodes are in more than one. */
+  /**
+   * Returns a warning if this node has not joined a Pekko Cluster, or if the nodes are in more than
+   * one cluster.
+   */
   Optional<String> warning() {
     if (!directory.self().hasJoined()) {
       return Optional.of(

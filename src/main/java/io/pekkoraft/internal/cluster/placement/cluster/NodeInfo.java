@@ -4,16 +4,19 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What one node knows about the process of another, or about its own.
+ * The state of one node as the reporting node observes it, for the cluster status. The described
+ * node may be the reporting node itself.
  *
- * @param address Artery's {@code host:port}; the last known one while the node is down
- * @param membership its place in the Pekko Cluster
- * @param version the release of this library; empty if it is unknown
- * @param appVersion {@code pekko.cluster.app-version}; empty if it is unknown or not set
- * @param downSince since when the observing node has missed it, which is not before the observer's
- *     own start; empty while it answers
- * @param lastEviction the last eviction of its current process or of an earlier one; empty if none
- *     is known. A restart of all nodes does not count as one
+ * @param address the node's Artery address as {@code host:port}. While the node is down, this is
+ *     its last known address
+ * @param membership the node's membership state in the Pekko Cluster
+ * @param version the release of this library that the node runs, or empty if it is unknown
+ * @param appVersion the node's {@code pekko.cluster.app-version}, or empty if it is unknown or not
+ *     set
+ * @param downSince the time since which the node has been unreachable from the reporting node, or
+ *     empty while it is reachable. The time is never earlier than the start of the reporting node
+ * @param lastEviction the last eviction of the node's current process or of an earlier process, or
+ *     empty if no eviction is known. A restart of all nodes does not count as an eviction
  */
 public record NodeInfo(
     String address,
@@ -23,26 +26,34 @@ public record NodeInfo(
     Optional<Instant> downSince,
     Optional<Eviction> lastEviction) {
 
-  /** A node's place in the Pekko Cluster. */
+  /** The membership state of a node in the Pekko Cluster. */
   public enum Membership {
     MEMBER,
-    /** It does not answer, and has not been downed. */
+    /** The node is a member that does not respond, and it has not been downed. */
     UNREACHABLE,
-    /** It runs, and its application can't serve until it has joined. */
+    /**
+     * The node is running, but has not joined the cluster yet. Its application cannot serve
+     * requests until it has joined.
+     */
     JOINING,
-    /** It is down, and no member. */
+    /** The node is down and is not a member of the cluster. */
     NONE,
-    /** The library's downing provider has evicted its last known process. */
+    /**
+     * The library's downing provider has evicted the node's last known process from the cluster.
+     */
     EVICTED,
-    /** It is a member of another Pekko Cluster, so shards and singletons may run twice. */
+    /**
+     * The node is a member of a different Pekko Cluster, so shards and singletons may be running
+     * twice.
+     */
     SECOND_CLUSTER
   }
 
   /**
-   * The removal of a process from the cluster by the library's downing provider.
+   * The removal of a node's process from the cluster by the library's downing provider.
    *
    * @param time when the eviction was decided
-   * @param reason completes the sentence "The node was evicted because"
+   * @param reason a clause that completes the sentence "The node was evicted because"
    */
   public record Eviction(Instant time, String reason) {}
 }

@@ -18,19 +18,32 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.pekko.actor.Address;
 
-/** Describes all nodes for the status, and remembers those that are down. Not thread-safe. */
+/**
+ * Maintains the list of all nodes that the cluster status shows. The roster combines the reports of
+ * the reachable nodes, the placement table and the Pekko Cluster membership. It also remembers
+ * nodes that have gone down, so that the status can still show their last address and version, and
+ * since when they have been unreachable. Not thread-safe.
+ */
 public final class NodeRoster {
-  /** How long an evicted node without a data directory stays listed. */
+  /**
+   * How long an evicted node without a data directory stays in the roster after it has gone down.
+   */
   private static final Duration KEEP_EVICTED = Duration.ofMinutes(15);
 
   private final PekkoCluster cluster;
   private Map<String, Entry> entries = Map.of();
 
   /**
-   * @param uid in Pekko Cluster; empty if no process of the node is known
+   * One node in the roster.
+   *
+   * @param uid the Pekko Cluster uid of the node's last known process, or empty if no process of
+   *     the node is known
    */
   public record Entry(Address address, Optional<Long> uid, NodeInfo info) {
-    /** Whether the node is down and no member, as opposed to a member that does not answer. */
+    /**
+     * Returns true if the node is down and is not a cluster member. The result is false for a
+     * member that is merely unreachable, because that member may still be running.
+     */
     public boolean hasStopped() {
       return info.downSince().isPresent()
           && (info.membership() == Membership.NONE || info.membership() == Membership.EVICTED);
@@ -43,7 +56,10 @@ public final class NodeRoster {
     this.cluster = cluster;
   }
 
-  /** Returns the nodes by name. Call it several times a second. */
+  /**
+   * Updates the roster from the latest reports, and returns the nodes by name. Call this method
+   * several times a second.
+   */
   public Map<String, Entry> update(NodeDirectory directory, PlacementTable table, Instant now) {
     var rules = new ClusterRules(directory, table, cluster.seedNodes());
     var main = rules.mainCluster();
@@ -69,7 +85,11 @@ public final class NodeRoster {
             && now.isBefore(node.downSince().get().plus(KEEP_EVICTED));
   }
 
-  /** A current report is the best source, then an earlier one, the table, and Pekko Cluster. */
+  /**
+   * Collects the best available information about each node, by node name. The sources are, in
+   * order of preference: the node's current report, its previous roster entry, the placement table,
+   * and the Pekko Cluster membership.
+   */
   private Map<String, Sighting> sightings(NodeDirectory directory, PlacementTable table) {
     var nodes = new TreeMap<String, Sighting>();
     for (var node : directory.sharingTable()) {
@@ -106,7 +126,8 @@ public final class NodeRoster {
                     dataDir.node(), new Sighting(address, uid, label(dataDir.node()), false));
               });
     }
-    // Nodes without a data directory need not report to each other.
+    // Add members without a data directory from the Pekko Cluster membership, because two such
+    // nodes do not necessarily exchange reports.
     for (var member : members) {
       var name = hostAndPort(member.address());
       if (!member.mayHaveDataDir()
@@ -152,7 +173,11 @@ public final class NodeRoster {
     return node.isUp() ? Membership.JOINING : Membership.NONE;
   }
 
-  /** The replacement of a whole cluster concerns only a former member that still runs. */
+  /**
+   * Returns true if the status should show this eviction for the node. Replacing a whole cluster,
+   * as happens at a restart of all nodes, evicts every former member. Such an eviction is shown
+   * only if the evicted process is still running.
+   */
   private static boolean isShown(Eviction eviction, Sighting node) {
     return !eviction.reason().isReplacement()
         || node.isUp() && node.uid().equals(Optional.of(eviction.node().uid()));

@@ -9,8 +9,10 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.MemberStatus;
 
 /**
- * Lets a node complete its join before it leaves, within the timeout of the shutdown phase. In
- * Pekko 1.7.0, a shard coordinator can otherwise go on waiting for a member that is gone.
+ * Adds a task to Coordinated Shutdown that lets a joining node become Up before it leaves the Pekko
+ * Cluster. The wait is limited by the timeout of the shutdown phase. In Pekko 1.7.0, if a node
+ * leaves before its join is complete, a shard coordinator can keep waiting for that member after it
+ * is gone.
  */
 public final class OrderlyLeave {
   private OrderlyLeave() {}
@@ -26,7 +28,8 @@ public final class OrderlyLeave {
   private static CompletionStage<Done> whenJoined(Cluster cluster) {
     var status = cluster.selfMember().status();
     var isJoining = status.equals(MemberStatus.joining()) || status.equals(MemberStatus.weaklyUp());
-    // While a member is unreachable, the leader moves nobody up.
+    // Do not wait if a member is unreachable, because the cluster leader moves no node to Up in
+    // that state.
     if (!isJoining || cluster.isTerminated() || !cluster.state().getUnreachable().isEmpty()) {
       return CompletableFuture.completedFuture(Done.done());
     }

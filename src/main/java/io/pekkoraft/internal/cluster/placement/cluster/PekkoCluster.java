@@ -6,39 +6,50 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The part of Pekko Cluster that the placement uses. The simulator has a model of it. */
+/**
+ * The operations of Pekko Cluster that the placement uses. {@link ClusterAdapter} implements them
+ * with the real cluster extension, and the simulator in the tests implements them with a model.
+ */
 public interface PekkoCluster {
   /**
-   * A member that is neither down nor removed.
+   * A cluster member whose status is neither Down nor Removed.
    *
-   * @param mayHaveDataDir whether the member has the cluster role of the nodes with a data
-   *     directory
+   * @param mayHaveDataDir true if the member has the cluster role of the nodes with a data
+   *     directory, or if no such role is configured
    */
   record ClusterMember(
       Address address, long uid, boolean isUp, boolean isReachable, boolean mayHaveDataDir) {}
 
   /**
-   * What Cluster Bootstrap has found through Pekko Discovery. It stops looking when this node
-   * joins.
+   * The nodes that Cluster Bootstrap has found through Pekko Discovery. Bootstrap stops searching
+   * when this node joins a cluster.
    *
-   * @param nodes the nodes that have answered; may include this one
-   * @param members the members of a cluster that they have named
+   * @param nodes the nodes that have responded to Bootstrap's probes, possibly including this node
+   * @param members the members of an existing cluster that these nodes have named as seed nodes
    */
   record Discovered(List<Address> nodes, List<Address> members) {
     static final Discovered NONE = new Discovered(List.of(), List.of());
   }
 
-  /** The application's downing provider. */
+  /** The kind of downing provider that the application has configured. */
   enum Provider {
-    /** The provider of {@code include "pekko-raft"}. */
+    /**
+     * The library's own downing provider, which decides by a Raft quorum. {@code include
+     * "pekko-raft"} enables it.
+     */
     QUORUM,
-    /** It decides which members stay, so the library founds no cluster, and ends no node. */
+    /**
+     * Any other downing provider. That provider decides which members stay in the cluster, so the
+     * library neither forms a new cluster nor evicts nodes.
+     */
     OTHER
   }
 
   /**
-   * @param role the cluster role of the nodes with a data directory; empty if all nodes have a data
-   *     directory
+   * Returns the implementation that uses the cluster extension of the given actor system.
+   *
+   * @param role the cluster role of the nodes with a data directory, or an empty string if all
+   *     nodes have a data directory
    */
   static PekkoCluster of(ActorSystem<?> system, String role) {
     return new ClusterAdapter(system, role);
@@ -46,51 +57,64 @@ public interface PekkoCluster {
 
   long selfUid();
 
-  /** This node's {@code pekko.cluster.app-version}, if it is set. */
+  /** Returns this node's {@code pekko.cluster.app-version}, or empty if it is not set. */
   default Optional<String> appVersion() {
     return Optional.empty();
   }
 
-  /** The members, the oldest first; empty until this node has joined. */
+  /** Returns the cluster members, oldest first. The list is empty until this node has joined. */
   List<ClusterMember> members();
 
-  /** The setting {@code pekko.cluster.seed-nodes}. */
+  /** Returns the addresses in the setting {@code pekko.cluster.seed-nodes}. */
   List<Address> seedNodes();
 
   Provider provider();
 
   /**
-   * How long a member may still run after its member lease was last renewed; empty if the downing
-   * provider has no such leases.
+   * Returns the longest time for which a member may keep running after the last renewal of its
+   * member lease. A member lease is the time-limited permission to keep running that the library's
+   * downing provider requires. The result is empty with any other provider.
    */
   Optional<Duration> leaseTimeout();
 
   /**
-   * Whether the placement may found a cluster. If not, the first seed node or Cluster Bootstrap
-   * does, unless Bootstrap forbids it.
+   * Returns true if the placement may form a new Pekko Cluster. Otherwise that is left to the first
+   * seed node or to Cluster Bootstrap, unless Bootstrap's settings forbid new clusters.
    */
   default boolean mayFound() {
     return provider() != Provider.OTHER;
   }
 
-  /** Whether the application has Cluster Bootstrap, and no seed nodes, which switch it off. */
+  /**
+   * Returns true if Cluster Bootstrap is on the class path and no seed nodes are configured. Seed
+   * nodes disable Bootstrap.
+   */
   default boolean usesBootstrap() {
     return false;
   }
 
-  /** Sets whether Cluster Bootstrap only joins clusters, even if its settings let it found one. */
+  /**
+   * Sets whether Cluster Bootstrap may only join an existing cluster, even if its settings would
+   * allow it to form a new cluster.
+   */
   default void restrictBootstrap(boolean onlyJoins) {}
 
   default Discovered discovered() {
     return Discovered.NONE;
   }
 
-  /** Whether this node is shutting down, or has left the cluster. */
+  /** Returns true if this node is shutting down or has left the cluster. */
   boolean isStopping();
 
-  /** Replaces the current attempt to join. With only its own address, a node forms a cluster. */
+  /**
+   * Tries to join a cluster through the given nodes, replacing any attempt in progress. If the list
+   * contains only this node's own address, the node forms a new cluster.
+   */
   void join(List<Address> nodes);
 
-  /** Shuts this node down gracefully, with the reason of a downed node, so that it is restarted. */
+  /**
+   * Shuts this node down gracefully. The shutdown has the same Coordinated Shutdown reason as that
+   * of a downed node, so that the process is restarted as it would be after downing.
+   */
   void shutDown();
 }

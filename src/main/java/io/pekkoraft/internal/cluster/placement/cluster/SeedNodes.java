@@ -6,19 +6,22 @@ import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 
-/** Checks the seed nodes of the cluster. */
+/**
+ * Validates {@code pekko.cluster.seed-nodes} when a node starts, to reject a configuration that
+ * would split the nodes into separate clusters.
+ */
 public final class SeedNodes {
   private static final String SEED_NODES = "pekko.cluster.seed-nodes";
 
   private SeedNodes() {}
 
   /**
-   * Checks that this node is not its own only seed node. Such a node forms a new cluster at each
-   * start.
+   * Checks that this node is not its own only seed node. Such a node would form a new cluster at
+   * each start, instead of rejoining the other nodes.
    *
-   * @param replicas the number of peers of each group
-   * @throws IllegalArgumentException when {@code pekko.cluster.seed-nodes} names only this node,
-   *     and {@code replicas} is more than 1
+   * @param replicas the number of replicas of each group
+   * @throws IllegalArgumentException if {@code pekko.cluster.seed-nodes} names only this node, and
+   *     {@code replicas} is greater than 1
    */
   public static void requireOtherSeedNode(ActorSystem<?> system, int replicas) {
     var seeds = system.settings().config().getStringList(SEED_NODES);

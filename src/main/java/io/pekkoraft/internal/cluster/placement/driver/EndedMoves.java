@@ -7,20 +7,27 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The moves that have ended but are still in the table. The next planning round removes them, so
- * that the table changes at most once per round. Not thread-safe.
+ * Remembers the replica moves that have completed or been cancelled, but are still listed in the
+ * placement table. The {@link PlacementDriver} removes them from the table in its next planning
+ * round, so that the table changes at most once per round. Not thread-safe.
  *
- * <p>A result counts only while this driver has written all tables since its step began. Another
- * driver may have ended the move meanwhile, and begun an equal one.
+ * <p>The result of a move is valid only if this driver has written every version of the table since
+ * the move's last step started. Otherwise another driver may have finished the move in the meantime
+ * and started an identical move, to which the result does not apply.
  */
 final class EndedMoves {
   private final Map<Move, StepResult> results = new HashMap<>();
 
-  /** The version of the last table that this driver has not written. */
+  /**
+   * The version of the most recent table that this driver has received but did not write itself.
+   */
   private long foreignVersion;
 
   /**
-   * @param version of the table from which the last step began
+   * Records the result of a move, unless the driver has received a table from another writer since
+   * the move's last step started.
+   *
+   * @param version the version of the table at the start of the move's last step
    */
   void add(Move move, StepResult result, long version) {
     if (version >= foreignVersion) {

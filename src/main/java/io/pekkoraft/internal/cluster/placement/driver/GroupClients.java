@@ -19,7 +19,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** This node's clients for the groups of the placement. Thread-safe. */
+/**
+ * Creates and caches this node's clients for the groups in the placement table: the placement
+ * group, the event groups and the machine groups. Creating a client also registers the {@link
+ * PeerLocator} with which the transport finds the group's peers. Thread-safe.
+ */
 public final class GroupClients {
   private final ActorSystem<?> system;
   private final PeerLocator locator;
@@ -41,7 +45,7 @@ public final class GroupClients {
     this.placementSettings = PeerSettings.create(DataDirectory.settingsOf(system));
   }
 
-  /** The settings of a group's peers and clients. */
+  /** Returns the settings for the peers and clients of the given group. */
   public PeerSettings settingsOf(String group) {
     if (group.equals(PlacementTable.GROUP)) {
       return placementSettings;
@@ -59,7 +63,9 @@ public final class GroupClients {
     var clientSettings = RaftSettings.create(settings.config());
     if (!PlacementTable.isOfEventStore(group)
         && !GroupNames.get(system).takeForMachineGroup(group)) {
-      // The placement must not mistake this node's plain group for the machine group.
+      // The application has spawned a plain Raft group with the same name on this node. Return a
+      // client that rejects all requests, so that the placement does not mistake that group for the
+      // machine group.
       return InternalGroups.placed(
           system,
           group,
@@ -71,16 +77,20 @@ public final class GroupClients {
   }
 
   /**
-   * The configuration of a group, if it is committed. An uncommitted configuration may still be
-   * undone when the leader fails.
+   * Returns the current membership configuration of a group if it is committed. An uncommitted
+   * configuration is not returned, because it may still be undone if the leader fails.
    *
-   * @return empty while the group has no leader or is changing its members
+   * @return the configuration, or empty while the group has no leader or a membership change is in
+   *     progress
    */
   public CompletionStage<Optional<VersionedConfiguration>> committedConfiguration(String group) {
     return of(group).admin().status().thenApply(all -> committedConfiguration(all.values()));
   }
 
-  /** Like {@link #committedConfiguration(String)}, from the statuses of the group's peers. */
+  /**
+   * Like {@link #committedConfiguration(String)}, but uses peer statuses that the caller has
+   * already collected.
+   */
   public static Optional<VersionedConfiguration> committedConfiguration(
       Collection<RaftStatus> statuses) {
     return GroupPeers.leaderAmong(statuses)

@@ -23,15 +23,17 @@ public final class InternalGroups {
 
   private InternalGroups() {}
 
-  /** Provides access to a group whose peers this node finds through its {@code PeerLocator}. */
+  /** Returns a client for a group whose peers this node finds through a {@code PeerLocator}. */
   public static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
     return call(LOCATED, system, name, settings);
   }
 
   /**
-   * Provides the application's access to a machine group, whose members the placement chooses.
+   * Returns the client that the application uses for a machine group. The library, not the
+   * application, chooses the members of such a group.
    *
-   * @param whyClosed called for each request; returns the reason if the request must be rejected
+   * @param whyClosed is called for each request, and returns the reason if the request must be
+   *     rejected
    */
   public static RaftGroup placed(
       ActorSystem<?> system,

@@ -34,23 +34,41 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which replicas and leaders move. The driver runs on the node that leads the placement
- * group. All state that has to survive a leader change is in the {@link PlacementTable}, so a new
- * driver continues where the last one stopped.
+ * The actor that moves replicas and leaders between nodes, to replace lost replicas, drain nodes
+ * and balance the load. It runs on the node that leads the placement group, which is the Raft group
+ * that stores the {@link PlacementTable}.
+ *
+ * <p>On each tick, the driver reads the table and runs a <em>planning round</em>: {@link
+ * PlacementRules} computes the next table from the nodes' reports, and the driver stores that
+ * table. The driver then carries out each move in the table step by step with a {@link
+ * ReplicaMove}, and performs the leadership transfers that the {@link LeaderPlanner} proposes.
+ *
+ * <p>For example, when an operator drains node C, a planning round adds a move of C's replica of
+ * {@code events-0} to node D. The driver adds D's new peer to the group, removes C's peer, and
+ * records the result in a later version of the table.
+ *
+ * <p>All state that has to survive a leader change is in the table, so a new driver continues where
+ * the previous driver stopped.
  */
 public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
   /**
-   * How long a data directory is present before it gets leaders, so that its node has finished
-   * starting.
+   * How long a data directory must have been reachable before the driver transfers leadership to
+   * its replicas. The delay lets the directory's node finish starting.
    */
   private static final Duration WARM_UP = Duration.ofSeconds(3);
 
-  /** How long a leadership transfer overrides the leader that the reports name. */
+  /**
+   * How long after a leadership transfer the driver assumes that the transfer target is the leader,
+   * even if the nodes' reports still name another leader.
+   */
   private static final Duration REPORT_DELAY = Duration.ofSeconds(2);
 
-  /** How long the driver waits for a planned successor to say whether it can lead. */
+  /**
+   * How long the driver waits for the target of a planned leadership transfer to report whether it
+   * is able to lead.
+   */
   private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(5);
 
   private final Setup setup;
@@ -58,19 +76,24 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   private final ConditionDurations<Integer> presence = new ConditionDurations<>();
 
-  /** The successors of recent leadership transfers by group, which reports may not show yet. */
+  /**
+   * The targets of recent leadership transfers, by group name. The nodes' reports may not show
+   * these new leaders yet.
+   */
   private final Map<String, RecentTransfer> recentTransfers = new HashMap<>();
 
-  /** Whether {@link #plan} has run since the last tick. */
+  /** True if {@link #plan} has run since the last tick. */
   private boolean hasPlannedThisTick;
 
-  /** The placement table; empty until it has been read from its group. */
+  /** The latest placement table, or empty until it has been read from the placement group. */
   private Optional<PlacementTable> table = Optional.empty();
 
-  /** Whether the table is being read or stored. */
+  /** True while a request to read or store the table is in flight. */
   private boolean isAwaitingTable;
 
-  /** Why the table could not be read or stored the last time. */
+  /**
+   * The reason why the last attempt to read or store the table failed, or empty if it succeeded.
+   */
   private Optional<Throwable> tableFailure = Optional.empty();
 
   private final ThrottledLog throttledLog;
@@ -80,24 +103,37 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   private final EndedMoves endedMoves = new EndedMoves();
 
-  /** The last table that this driver has tried to store. */
+  /**
+   * The last table that this driver has tried to store. The driver compares each new table with it
+   * to recognize its own changes.
+   */
   private Optional<PlacementTable> proposed = Optional.empty();
 
-  /** The version of the table in which this driver has first seen each move. */
+  /**
+   * For each move, the version of the table in which this driver first saw the move. See {@link
+   * #mayChangeVoters}.
+   */
   private final Map<Move, Long> firstVersions = new HashMap<>();
 
   /** The groups that have a leadership transfer in progress. */
   private final Set<String> transferring = new HashSet<>();
 
-  /** The transfers that were refused or have failed. They are retried when no other one is left. */
+  /**
+   * The leadership transfers that have failed, or whose target was not able to lead. They are
+   * retried only when no other transfer is left to try.
+   */
   private final Set<Transfer> refusedTransfers = new HashSet<>();
 
   /**
-   * @param ownTable the table of this node, which becomes the first table of the placement group
+   * The dependencies of the driver.
+   *
+   * @param ownTable this node's copy of the placement table. If the placement group has no table
+   *     yet, the driver stores this table as version 1
    * @param observation returns the current state of the cluster
-   * @param dataDirsWithVersion returns the data directories that have saved at least this version
-   *     of the table
-   * @param onTable receives the stored table, to pass it to all nodes
+   * @param dataDirsWithVersion returns the numbers of the reachable data directories that have
+   *     saved at least the given version of the table
+   * @param onTable is called with each table that the driver has read or stored, so that the table
+   *     can be passed on to all nodes
    */
   public record Setup(
       PlacementRules rules,
@@ -114,16 +150,21 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private record Tick() implements Message {}
 
   /**
-   * @param table the table that the group has now; empty when it could not be read or stored
-   * @param failure the reason if {@code table} is empty
+   * The result of reading or storing the placement table.
+   *
+   * @param table the table that the placement group has now, or empty if the request failed
+   * @param failure the reason for the failure if {@code table} is empty
    */
   private record TableResult(Optional<PlacementTable> table, Optional<Throwable> failure)
       implements Message {}
 
   /**
-   * @param version of the table from which the step began
-   * @param result the result of the step; null if it failed
-   * @param failure why the step failed; null if it succeeded. A failed step is retried
+   * Reports that one step of a replica move has succeeded or failed.
+   *
+   * @param version the version of the placement table at the start of the step
+   * @param result the result of the step, or null if the step failed
+   * @param failure the reason why the step failed, or null if it succeeded. A failed step is
+   *     retried
    */
   private record MoveStepEnded(
       Move move, long version, ReplicaMove.@Nullable StepResult result, @Nullable Throwable failure)
@@ -161,8 +202,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   }
 
   /**
-   * Continues the moves and reads the table, which an operator may have changed. A planning round
-   * follows when the table has been read.
+   * Continues the moves and reads the table again, because an operator may have changed it. A
+   * planning round follows when the table has been read.
    */
   private Behavior<Message> onTick() {
     throttledLog.warnIfLasting(
@@ -205,7 +246,10 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
                     Optional.ofNullable(failure).map(ExceptionCauses::unwrapped)));
   }
 
-  /** After a failure, the table is read again with the next tick. */
+  /**
+   * Passes on the table that was read or stored, and runs a planning round unless one has already
+   * run since the last tick. After a failure, the next tick reads the table again.
+   */
   private Behavior<Message> onTableResult(TableResult result) {
     isAwaitingTable = false;
     tableFailure = result.failure();
@@ -240,7 +284,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     var next = setup.rules().next(current, observation);
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
     for (var move : newMoves) {
-      // A cancelled move may be planned again before it has left the table.
+      // Forget any earlier result, because a cancelled move may be planned again before it has been
+      // removed from the stored table.
       endedMoves.remove(move);
     }
     if (!next.equals(table.get())) {
@@ -299,7 +344,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     return "data directory " + number + (dataDir == null ? "" : " on node " + dataDir.node());
   }
 
-  // Moves.
+  // Replica moves.
 
   private void continueMove(Move move) {
     if (!endedMoves.contains(move) && runningMoves.add(move)) {
@@ -315,7 +360,11 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     }
   }
 
-  /** The target may have restarted with a release that does not know the group's machine. */
+  /**
+   * Returns true if the move belongs to a machine group, and the target node does not currently
+   * report the group's state machine as initialized. For example, the target may have restarted
+   * with a release of the application that does not have that state machine.
+   */
   private boolean lacksMachine(Move move) {
     return table.orElseThrow().isMachineGroup(move.group())
         && !setup.observation().get().machines().of(move.group()).contains(move.to());
@@ -325,7 +374,12 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     return placement.read().thenApply(stored -> stored.orElseThrow().moves());
   }
 
-  /** The voters of the placement group grant member leases according to their own tables. */
+  /**
+   * Returns true if the move may proceed to the step that changes the group's voters. A move of the
+   * placement group must wait until a quorum of that group's voters has saved a table that contains
+   * the move. The reason is that these voters grant the member leases (the time-limited permissions
+   * of cluster members to keep running) according to their own copies of the table.
+   */
   private boolean mayChangeVoters(Move move) {
     var current = table.orElseThrow();
     var version = firstVersions.computeIfAbsent(move, first -> current.version());
@@ -353,7 +407,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     return this;
   }
 
-  // Leaders.
+  // Leadership transfers.
 
   private long nanoTime() {
     return LocalAsk.in(getContext().getSystem()).nanoTime();

@@ -10,7 +10,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
-/** Reads and changes the placement table in the placement group, from any node. */
+/**
+ * A client of the placement group, which is the Raft group that stores the {@link PlacementTable}.
+ * The client reads and changes the table, and can be used on any node. Changes use optimistic
+ * concurrency control, based on the table's version.
+ */
 public final class PlacementGroup {
   private static final int MAX_ATTEMPTS = 20;
 
@@ -24,12 +28,18 @@ public final class PlacementGroup {
     this.group = group;
   }
 
-  /** The current table; empty before the first one is stored. */
+  /**
+   * Reads the current table from the placement group. The result is empty until the first table has
+   * been stored.
+   */
   public CompletionStage<Optional<PlacementTable>> read() {
     return group.read(new Read()).thenApply(State::table);
   }
 
-  /** The error of an operation that needs the table before the first one is stored. */
+  /**
+   * Returns the exception for an operation that needs the placement table before the first table
+   * has been stored.
+   */
   public static IllegalStateException noTable() {
     return new IllegalStateException(
         "No placement is known yet. The placement is created when Pekko Raft has started on"
@@ -37,7 +47,8 @@ public final class PlacementGroup {
   }
 
   /**
-   * Stores the table if its version directly follows the stored version. Otherwise nothing changes.
+   * Stores the given table if it has the id of the stored table and its version directly follows
+   * the stored version. Otherwise nothing changes.
    *
    * @return the table that the group has afterwards
    */
@@ -46,11 +57,12 @@ public final class PlacementGroup {
   }
 
   /**
-   * Changes the table. If another node changes it at the same time, the change is repeated on the
-   * new table.
+   * Reads the table, applies a function to it, and stores the result as the next version. If
+   * another change is stored in between, the function is applied again to the new table, for up to
+   * {@link #MAX_ATTEMPTS} attempts.
    *
-   * @param change returns the same table if there is nothing to change; if the function throws an
-   *     exception, the returned future fails
+   * @param change computes the changed table, or returns the same table if there is nothing to
+   *     change. If the function throws an exception, the returned future fails
    * @return the table that contains the change
    */
   public CompletionStage<PlacementTable> change(UnaryOperator<PlacementTable> change) {

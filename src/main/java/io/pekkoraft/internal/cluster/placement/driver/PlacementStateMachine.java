@@ -16,17 +16,24 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.pekko.serialization.Serialization;
 
-/** The state machine of the placement group, which stores the {@link PlacementTable}. */
+/**
+ * The state machine of the placement group. Its only state is the {@link PlacementTable}, which
+ * assigns the replicas of all groups to data directories. A command replaces the whole table with a
+ * compare-and-set on the table's version. {@link PlacementGroup} is the client for this state
+ * machine.
+ */
 public final class PlacementStateMachine extends StateMachine<PlacementStateMachine.State> {
   /**
-   * @param table empty until the group has a table
+   * The replicated state of the placement group.
+   *
+   * @param table the placement table, or empty until the first table has been stored
    */
   public record State(Optional<PlacementTable> table) implements PlacementSerializable {}
 
   /**
-   * Stores {@code table} if it has the id of the stored table and the next version. The first table
-   * must have version 1. The reply is the table that is stored afterwards, or {@code table} if
-   * there is still none.
+   * The command that stores {@code table} if it has the id of the stored table and the next
+   * version. The first table must have version 1. The reply is the table that is stored afterwards,
+   * or {@code table} if the group still has no table.
    */
   public record Replace(PlacementTable table)
       implements Command<PlacementTable>, PlacementSerializable {}
@@ -64,7 +71,11 @@ public final class PlacementStateMachine extends StateMachine<PlacementStateMach
     return newQueryHandlerBuilder().onQuery(Read.class, (state, read) -> state).build();
   }
 
-  /** A table has only ordered collections, so the peers can compare digests of its bytes. */
+  /**
+   * Returns a snapshot format whose digest is computed from the serialized state. A placement table
+   * contains only ordered collections, so equal tables have equal bytes, and the peers can compare
+   * their digests.
+   */
   @Override
   public SnapshotFormat<State> snapshotFormat(Serialization serialization) {
     var serialized = SnapshotFormat.<State>serialized(serialization);

@@ -17,16 +17,21 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Moves a replica of a group: the new peer catches up as a learner, and then replaces the old peer
- * through a joint configuration (§6). So the group never has fewer replicas than before. Each step
- * starts from the group's committed configuration, so another driver can continue the move at any
- * time.
+ * Chooses and performs the next step of moving a replica from one data directory (the source) to
+ * another (the target). The {@link PlacementDriver} calls it repeatedly until the move has
+ * completed or is cancelled.
  *
- * <p>A move without a source only adds a voter, and one without a target only removes one.
+ * <p>The new peer first catches up as a learner, and then replaces the old peer through a joint
+ * configuration (§6), so the group never has fewer replicas than before. Each step is derived from
+ * the group's committed configuration, so another driver can continue the move at any time.
  *
- * @param isTargetLost whether the target data directory is lost, so that its peer will not catch up
- * @param successors the directories that should take over if the old peer leads, the best one first
- * @param mayChangeVoters false to stop before the step that changes the voters
+ * <p>A move without a source only adds a voter, and a move without a target only removes a voter.
+ *
+ * @param isTargetLost true if the new peer is not expected to catch up, because the target data
+ *     directory is lost or its node does not have the group's state machine
+ * @param successors the numbers of the data directories to which leadership should be transferred
+ *     if the old peer is the leader, in order of preference
+ * @param mayChangeVoters false to make the move wait before the step that changes the voters
  */
 record ReplicaMove(
     Move move, boolean isTargetLost, List<Integer> successors, boolean mayChangeVoters) {
@@ -34,17 +39,24 @@ record ReplicaMove(
 
   /** The result of a step. */
   enum StepResult {
-    /** The step has succeeded, and the next step can follow at once. */
+    /** The step has succeeded, and the next step can follow immediately. */
     CONTINUE,
-    /** The new peer or the group is not ready yet. */
+    /** The new peer or the group is not ready yet, so the driver tries again on a later tick. */
     WAIT,
-    /** The group has the new peer and not the old one. */
+    /**
+     * The move is complete: the group contains the new peer and no longer contains the old peer.
+     */
     COMPLETED,
-    /** The group will not get the new peer. */
+    /**
+     * The move is cancelled because its target is lost. The group does not contain the new peer.
+     */
     CANCELLED
   }
 
-  /** What a move does next. */
+  /**
+   * The next action of a move: report a result without changing anything, change the group's
+   * membership, or transfer its leadership.
+   */
   sealed interface Step {}
 
   record Report(StepResult result) implements Step {}
@@ -62,9 +74,10 @@ record ReplicaMove(
   }
 
   /**
-   * Takes the next step. The future fails when the group refuses a change or does not answer.
+   * Performs the next step of the move. The future fails if the group rejects a change or does not
+   * respond.
    *
-   * @param storedMoves reads the moves of the table in the placement group
+   * @param storedMoves reads the current list of moves from the table in the placement group
    */
   CompletionStage<StepResult> step(
       RaftAdmin admin, Supplier<CompletionStage<List<Move>>> storedMoves) {
@@ -77,10 +90,13 @@ record ReplicaMove(
   }
 
   /**
-   * A driver that was paused may know a move that has long ended, and been reversed. So the move
-   * must be in the table after the configuration was read. If it completes later, it has changed
-   * that configuration, and the group refuses the step. If it is cancelled, at most a learner
-   * stays.
+   * Returns the given step if it changes nothing, or if the stored placement table still lists the
+   * move. Otherwise returns a step that waits.
+   *
+   * <p>A driver whose process was paused may still hold a move that finished long ago and has since
+   * been reversed. The table is therefore checked after the group's configuration has been read. If
+   * the move completes after this check, it has changed that configuration, and the group rejects
+   * the step. If the move is cancelled after the check, at most a learner is left behind.
    */
   CompletionStage<Step> confirmed(Step step, Supplier<CompletionStage<List<Move>>> storedMoves) {
     return step instanceof Report
@@ -99,7 +115,9 @@ record ReplicaMove(
   }
 
   /**
-   * @param statuses of the peers that answer
+   * Chooses the next step from the current state of the group.
+   *
+   * @param statuses the statuses of the group's peers that have responded
    */
   Step next(Map<PeerId, RaftStatus> statuses) {
     return GroupClients.committedConfiguration(statuses.values())
@@ -112,7 +130,11 @@ record ReplicaMove(
         .orElse(WAIT);
   }
 
-  /** A deposed leader may still answer, with a configuration in which the move seems complete. */
+  /**
+   * Returns true if a quorum of the configuration is in the same term as the leader that reported
+   * it. The check is needed because a deposed leader may still respond, with an outdated
+   * configuration in which the move appears to be complete.
+   */
   private static boolean isCurrent(
       VersionedConfiguration committed, Map<PeerId, RaftStatus> statuses) {
     var term = GroupPeers.leaderAmong(statuses.values()).orElseThrow().term();
@@ -149,7 +171,10 @@ record ReplicaMove(
     return changeVoters(committed, statuses);
   }
 
-  /** Waits until a quorum of the remaining voters answers and has the group's data. */
+  /**
+   * Chooses the next step of a move that only removes a replica. The removal waits until a quorum
+   * of the remaining voters responds, has caught up, and reports neither data loss nor a full disk.
+   */
   private Step removeSource(VersionedConfiguration committed, Map<PeerId, RaftStatus> statuses) {
     if (!committed.configuration().contains(sourcePeer())) {
       return new Report(StepResult.COMPLETED);
@@ -177,7 +202,8 @@ record ReplicaMove(
     var configuration = committed.configuration();
     var source = statuses.get(sourcePeer());
     if (source != null && source.isLeader() && configuration.voters().size() > 1) {
-      // A leader that removes itself would leave the group without a leader until an election.
+      // Transfer leadership first, because a leader that removes itself would leave the group
+      // without a leader until the next election.
       return new TransferLeadership();
     }
     var change = committed.change();
@@ -190,7 +216,11 @@ record ReplicaMove(
     return new Change(change, StepResult.COMPLETED);
   }
 
-  /** The leader chooses its successor if none of the {@link #successors} takes over. */
+  /**
+   * Transfers leadership to the first of the {@link #successors} that is a voter and has caught up.
+   * If there is no such peer, or if that transfer fails, the leader chooses the transfer target
+   * itself.
+   */
   private CompletionStage<StepResult> transferLeadership(
       RaftAdmin admin, Map<PeerId, RaftStatus> statuses) {
     return successors.stream()
@@ -206,7 +236,10 @@ record ReplicaMove(
         .orElseGet(() -> transferToAnyVoter(admin));
   }
 
-  /** A transfer that has failed with an unknown outcome may have taken effect. */
+  /**
+   * Follows a failed leadership transfer with a transfer to any voter, but only if the old peer is
+   * still the leader. A transfer that has failed with an unknown outcome may have taken effect.
+   */
   private CompletionStage<StepResult> transferIfSourceStillLeads(RaftAdmin admin) {
     return admin
         .status(sourcePeer())

@@ -7,7 +7,11 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.slf4j.event.Level;
 
-/** Logs repeated messages without flooding the log. Time is counted in ticks. */
+/**
+ * Limits how often the placement actor and the placement driver log recurring messages. Both check
+ * their conditions several times a second, and would otherwise flood the log. Time is measured by
+ * counting the ticks of the owning actor. Not thread-safe.
+ */
 public final class ThrottledLog {
   private static final Duration WARNING_DELAY = Duration.ofSeconds(30);
   private static final Duration REPEAT_INTERVAL = Duration.ofMinutes(1);
@@ -19,26 +23,31 @@ public final class ThrottledLog {
   private final Map<Topic, Integer> conditionTicks = new EnumMap<>(Topic.class);
   private int ticks;
 
-  /** Each topic is throttled separately. */
+  /** The subject of a message. Each topic is throttled separately. */
   public enum Topic {
 
-    /** This node waits to use its data directory, must not use it, or can't write to it. */
+    /**
+     * This node is waiting to use its data directory, must not use the directory, or cannot write
+     * to it.
+     */
     DATA_DIR_STATE,
 
-    /** The nodes are not in one Pekko Cluster. */
+    /** This node has not joined a Pekko Cluster, or the nodes are in more than one cluster. */
     NOT_JOINED,
 
-    /** The data of a peer that was moved away can't be deleted. */
+    /** The data of a replica that was moved away from this node cannot be deleted. */
     REMOVED_PEERS,
 
-    /** The placement table can't be read or changed. */
+    /** The placement table cannot be read or changed. */
     TABLE
   }
 
   private record Logged(String message, int tick) {}
 
   /**
-   * @param tick the time between two ticks
+   * Creates a throttled log that passes its messages to {@code log}.
+   *
+   * @param tick the interval between two ticks of the owning actor
    */
   public ThrottledLog(Duration tick, BiConsumer<Level, String> log) {
     this.ticksBeforeWarning = Math.toIntExact(WARNING_DELAY.dividedBy(tick));
@@ -65,10 +74,10 @@ public final class ThrottledLog {
   }
 
   /**
-   * Warns of a condition that usually ends by itself. The warning is logged when the condition has
-   * lasted for 30 s, and then once a minute. Call this method at each tick.
+   * Warns about a condition that usually resolves itself. The warning is logged when the condition
+   * has lasted for 30 seconds, and then once a minute. Call this method on each tick.
    *
-   * @param warning the warning; empty when the condition does not hold
+   * @param warning the text of the warning, or empty if the condition does not hold
    */
   public void warnIfLasting(Topic topic, Optional<String> warning) {
     if (warning.isEmpty()) {
@@ -79,7 +88,10 @@ public final class ThrottledLog {
     }
   }
 
-  /** Whether the condition of any topic held at its last call of {@link #warnIfLasting}. */
+  /**
+   * Returns true if, for at least one topic, the most recent call of {@link #warnIfLasting}
+   * reported that the condition holds.
+   */
   public boolean hasLastingCondition() {
     return !conditionTicks.isEmpty();
   }

@@ -14,24 +14,34 @@ import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
 
 /**
- * Tracks for how long data directories have been away. Every node does so, so that a new placement
- * driver need not start counting again. Not thread-safe.
+ * Turns the nodes' reports into the {@link Observation} from which the placement driver plans its
+ * moves. In particular, it measures how long each data directory has been <em>away</em>, which
+ * means that no reachable node reports the directory as open. A directory that stays away for too
+ * long is declared lost, and its replicas are re-created elsewhere.
+ *
+ * <p>Every node runs an observer, so that the measurement does not start from zero when the driver
+ * moves to another node. Not thread-safe.
  */
 public final class ClusterObserver {
-  /** How long a node outside the Pekko Cluster is away before it counts as departed. */
+  /**
+   * How long a data directory must be away before it counts as departed, if its node is no longer a
+   * member of the Pekko Cluster. The driver removes a departed directory from the table if it is
+   * draining or lost and has no replicas left.
+   */
   private static final Duration DEPARTED_AFTER = Duration.ofSeconds(5);
 
   private final ConditionDurations<Integer> awayTimes = new ConditionDurations<>();
 
   /**
-   * The uid of the process that has each data directory, by the directory's number. The entry of a
-   * drained directory is no longer updated: a different uid then shows that the directory's node
-   * has restarted.
+   * The uid of the process that uses each data directory, by directory number. The entry is no
+   * longer updated once the directory is drained, so a different uid then shows that the
+   * directory's node has restarted.
    */
   private final Map<Integer, Long> uids = new HashMap<>();
 
   /**
-   * The current state of the cluster, for {@link PlacementRules}.
+   * Updates the measured times, and returns the current state of the cluster as input for {@link
+   * PlacementRules}.
    *
    * @param members the addresses of the members of the Pekko Cluster
    */
@@ -40,8 +50,9 @@ public final class ClusterObserver {
     var nodes = directory.present();
     var dataDirs = nodes.values().stream().flatMap(node -> node.dataDir().stream()).toList();
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
-    // Time counts only while a majority is present: after an outage, the last nodes to return must
-    // not be declared lost. Neither is a directory lost because only this node can't reach it.
+    // Count the time only while a majority of the directories is present, so that the last nodes to
+    // return after an outage are not declared lost. Also do not count it while another node can
+    // reach the directory, because then only this node's connection has failed.
     var absent =
         table.dataDirs().keySet().stream().filter(number -> !present.contains(number)).toList();
     var hasMajority = PlacementRules.isMajorityPresent(table, absent);

@@ -10,15 +10,28 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.Address;
 
 /**
- * Decides whether a node may run the replicas of its data directory. A directory can be copied, and
- * two nodes with the same journals could vote twice. A node at the address that the table has for
- * its directory opens it at once. A node at another address first looks for the original.
+ * Decides whether a node may <em>open</em> its data directory, that is, run the replicas in it. The
+ * placement actor repeats this check while the node runs.
+ *
+ * <p>The main danger is a copied directory, such as a cloned disk: two nodes with the same Raft
+ * journals could vote twice in one term. A node whose address matches the address that the
+ * placement table records for the directory opens it immediately. A node at a different address
+ * first searches for a node that is using the original.
+ *
+ * <p>The check also rejects a directory that belongs to another cluster, or that a loss-of-quorum
+ * recovery has abandoned.
  */
 public final class DataDirCheck {
-  /** How long a node with a new address looks for another node with its data directory. */
+  /**
+   * How long a node with a new address searches for another node that uses the same data directory.
+   */
   static final Duration SEARCH_TIME = Duration.ofSeconds(3);
 
-  /** Orders the nodes of different tables; the nodes of the greater table keep running. */
+  /**
+   * Orders nodes with different placement tables by the number of data directories that they can
+   * reach, and then by the number that their table expects. If two clusters meet, the nodes of the
+   * larger cluster keep running.
+   */
   private static final Comparator<NodeReport> BY_CLUSTER_SIZE =
       Comparator.comparingInt((NodeReport node) -> node.presentDataDirs().size())
           .thenComparingInt(node -> node.table().expectedDataDirs());
@@ -30,18 +43,24 @@ public final class DataDirCheck {
     /** The node opens the data directory, or keeps it open. */
     record Open() implements Decision {}
 
-    /** The node leaves the data directory closed for now. */
+    /** The node does not open the data directory yet. A later check may allow it. */
     record Wait(String reason) implements Decision {}
 
-    /** The node must not use the data directory. */
+    /** The data directory is rejected. The node must not use it, and shuts down. */
     record Refuse(String reason) implements Decision {}
   }
 
   /**
-   * @param directory its own node must have a data directory
-   * @param searched for how long the node has had a table
-   * @param isConfigured whether an address belongs to a seed node or a member of the Pekko Cluster
-   * @param oldest the oldest storing member of this node's Pekko Cluster, if it is known
+   * Decides whether this node opens its data directory, waits, or must not use the directory.
+   *
+   * @param directory the latest reports of this node and of the nodes that it can reach. This node
+   *     must have a data directory
+   * @param searched how long this node has had a placement table, and so has been able to search
+   *     for the other nodes
+   * @param isConfigured tests whether an address belongs to a seed node or to a member of the Pekko
+   *     Cluster
+   * @param oldest the report of the oldest member of this node's Pekko Cluster that may have a data
+   *     directory, if it is known
    */
   public static Decision decide(
       NodeDirectory directory,
@@ -103,8 +122,11 @@ public final class DataDirCheck {
   }
 
   /**
-   * Only a table with most of its data directories prevails, so that one foreign disk stops no
-   * cluster. Of two equally large stores in one Pekko Cluster, the one that was there first stays.
+   * Returns true if the other node has the placement table of a different cluster, and this node
+   * has to give way. The other node prevails only if it can reach a majority of its table's data
+   * directories, so that a single disk from another cluster cannot stop a running cluster. Its
+   * cluster must also be the larger one. If two equally large clusters meet in one Pekko Cluster,
+   * the table of the oldest member wins, and the table id breaks any remaining tie.
    */
   private static boolean prevailsOver(
       NodeReport other, NodeReport self, Optional<NodeReport> oldest) {

@@ -6,18 +6,25 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Accepts one process for each data directory: messages to and from the directory's replicas use
- * only that process. A copy of the directory can't take its place while it is reachable. An address
- * counts only after a report from it, because another node may have taken over a saved address. Not
+ * Selects one process as the <em>owner</em> of each data directory. This node exchanges messages
+ * for the directory's replicas only with the owner. While the owner is reachable, a process that
+ * runs a copy of the directory cannot replace it, so the copy's replicas cannot act as the same
+ * Raft peers.
+ *
+ * <p>A process becomes an owner only after it has reported the directory as open. The address in
+ * the placement table is not sufficient, because another node may have taken over that address. Not
  * thread-safe.
  */
 public final class DataDirOwners {
   private final Map<String, NodeReport> owners = new TreeMap<>();
 
   /**
-   * Returns the owner of each data directory by the directory's id. An owner may be unreachable.
+   * Updates the owners from the latest reports, and returns the owner of each data directory by
+   * directory id. An unreachable process stays the owner until a reachable process reports the
+   * directory, or until its own last report is forgotten.
    *
-   * @param known see {@link NodeGossip#known}
+   * @param known the last reports of all other nodes, including recently unreachable nodes (see
+   *     {@link NodeGossip#known})
    */
   public Map<String, NodeReport> update(NodeDirectory directory, List<NodeReport> known) {
     var reached = directory.sharingTable();

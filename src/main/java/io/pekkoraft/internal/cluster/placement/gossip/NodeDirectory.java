@@ -10,19 +10,31 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * This node and the nodes that it reaches now, with their latest reports. Immutable.
+ * An immutable view of the nodes that this node can currently reach, each represented by its latest
+ * {@link NodeReport}. The placement bases its decisions on this view.
  *
- * @param others includes nodes with another placement table, or without one
+ * <p>A data directory is <em>present</em> if a node in this view shares this node's placement table
+ * and reports the directory as open, which means that its replicas may run.
+ *
+ * @param self the report of this node
+ * @param others the reports of the other reachable nodes, including nodes that have a different
+ *     placement table or no table
  */
 public record NodeDirectory(NodeReport self, List<NodeReport> others) {
-  /** The nodes that share this node's placement table, in any version, beginning with this node. */
+  /**
+   * Returns the report of this node, followed by the reports of the nodes that have any version of
+   * the same placement table.
+   */
   public List<NodeReport> sharingTable() {
     return Stream.concat(
             Stream.of(self), others.stream().filter(other -> other.table().hasSameId(self.table())))
         .toList();
   }
 
-  /** The nodes of the present data directories, by directory id. */
+  /**
+   * Returns the report of the node of each present (reachable and open) data directory, by
+   * directory id.
+   */
   public SortedMap<String, NodeReport> present() {
     var nodes = new TreeMap<String, NodeReport>();
     sharingTable()
@@ -31,15 +43,22 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
     return nodes;
   }
 
-  /** Whether all data directories of the table that are not lost are present. */
+  /**
+   * Returns true if every data directory in the table is either present (reachable and open) or
+   * marked as lost.
+   */
   public boolean areAllPresent(PlacementTable table) {
     return present().keySet().containsAll(table.expectedDataDirIds());
   }
 
   /**
-   * Whether this node's first table can never be stored, because a founder of its placement group
-   * has a first table that outranks it. That founder has never taken part in the founding: a node
-   * gives up a first table only under this condition, and only for one that outranks it.
+   * Returns true if this node's first placement table (version 0) can never be committed. That is
+   * the case if one of the founding members of the table's placement group has a different first
+   * table with a higher rank (see {@link NodeReport.TableSummary#outranks}).
+   *
+   * <p>Such a member has never taken part in bootstrapping this table's placement group, because a
+   * node replaces its first table with another first table only when this method returns true, and
+   * only with a table of a higher rank.
    */
   public boolean isFoundingBlocked(PlacementTable table) {
     return table.dataDirsOf(PlacementTable.GROUP).stream()
@@ -50,7 +69,10 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
                     .anyMatch(node -> node.hasDataDir(id) && node.table().outranks(self.table())));
   }
 
-  /** Whether another node of this table reaches a data directory. */
+  /**
+   * Returns true if another node with the same placement table reports that it can reach the given
+   * data directory.
+   */
   boolean isReachedByOthers(String dataDirId) {
     return sharingTable().stream()
         .skip(1)
@@ -64,8 +86,8 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
   }
 
   /**
-   * The number of the data directory that leads each event group; groups without a leader are
-   * omitted.
+   * Returns the number of the data directory that holds the leader of each event group and machine
+   * group, by group name. The placement group and groups without a known leader are omitted.
    */
   public SortedMap<String, Integer> leaders(PlacementTable table) {
     var leaders = new TreeMap<String, Integer>();
@@ -81,7 +103,10 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
     return leaders;
   }
 
-  /** What the application has initialized on the present data directories. */
+  /**
+   * Returns, for each present data directory, the state machines that the application has
+   * initialized on its node.
+   */
   MachineHosts machineHosts(PlacementTable table) {
     var reports = new TreeMap<Integer, MachineHosts.Report>();
     present()

@@ -24,20 +24,32 @@ import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Exchanges reports with the other nodes. A request and its reply each carry the sender's report,
- * and its placement table if the receiver needs it. A node is contacted when this node's report has
- * changed, or when its own last report is a second old; in a steady cluster, 2.5 s. Times are in
- * nanoseconds. Not thread-safe.
+ * Exchanges {@link NodeReport}s and the placement table with the other nodes. The exchange uses the
+ * library's own transport, so a starting node can find the other nodes and obtain the current table
+ * before Pekko Cluster or any Raft group is available.
+ *
+ * <p>A request and its response each carry the sender's report, and also the sender's placement
+ * table if the receiver needs it. This node sends a request to another node when its own report has
+ * changed, or when the last report from that node is 1 second old. If no report has changed for a
+ * while, that interval is 2.5 seconds.
+ *
+ * <p>All times are in nanoseconds. Not thread-safe: the placement actor owns the instance.
  */
 public final class NodeGossip {
   private static final String SERVICE = "raft-placement";
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
   private static final long REFRESH_AFTER = Duration.ofSeconds(1).toNanos();
 
-  /** Replaces {@link #REFRESH_AFTER} while no report changes. Three fit into the timeout below. */
+  /**
+   * The refresh interval that replaces {@link #REFRESH_AFTER} while no report changes. It leaves
+   * room for three refreshes within {@link #REPORT_TIMEOUT}.
+   */
   private static final long STEADY_REFRESH_AFTER = Duration.ofMillis(2500).toNanos();
 
-  /** A node that answers pings but sends no reports for this long no longer counts as reached. */
+  /**
+   * A node that has sent no report for this long no longer counts as reachable, even if it still
+   * answers pings.
+   */
   private static final long REPORT_TIMEOUT = Duration.ofSeconds(10).toNanos();
 
   private static final long FORGET_AFTER = Duration.ofMinutes(1).toNanos();
@@ -47,7 +59,7 @@ public final class NodeGossip {
   private final Consumer<Received> inbox;
   private final Map<Address, LastReport> reports = new TreeMap<>(Address.addressOrdering());
 
-  /** The nodes to which the current report was sent. */
+  /** The nodes to which this node has sent a request with its current report. */
   private final Set<Address> informed = new HashSet<>();
 
   private NodeReport self;
@@ -56,22 +68,29 @@ public final class NodeGossip {
   private Optional<Address> storingStranger = Optional.empty();
 
   /**
-   * @param sequence increases with each change of the sender's report
+   * The content of a gossip request or response.
+   *
+   * @param sequence increases with each change of the sender's report, so that the receiver can
+   *     ignore an older report that arrives late
+   * @param table the sender's placement table, or empty if the receiver does not need it
    */
   public record Gossip(NodeReport report, long sequence, Optional<PlacementTable> table)
       implements PlacementSerializable {}
 
   /**
-   * A request or a reply, which has to be passed to {@link #receive}.
+   * An incoming gossip request or response, which the owner of this object has to pass to {@link
+   * #receive}.
    *
-   * @param reply present for a request
+   * @param reply the future to complete with the response if this is a request, and otherwise empty
    */
   public record Received(byte[] content, Optional<CompletableFuture<StatusReply<byte[]>>> reply) {}
 
   private record LastReport(NodeReport report, long sequence, long receivedAt) {}
 
   /**
-   * @param inbox called on any thread
+   * Registers the gossip service with the transport.
+   *
+   * @param inbox is called with each incoming request or response, on an arbitrary thread
    */
   public NodeGossip(ActorSystem<?> system, Consumer<Received> inbox) {
     this.node = RaftNode.get(system);
@@ -89,13 +108,16 @@ public final class NodeGossip {
 
           @Override
           public boolean acceptsNewcomers() {
-            return true; // A node of this table may have a new address.
+            // Accept requests from unknown addresses, because a node of this cluster may have a new
+            // address.
+            return true;
           }
         });
   }
 
   /**
-   * Sets the report and the table of this node. Call it before {@link #send} and {@link #receive}.
+   * Sets the report and the placement table that this node sends. Call this method before {@link
+   * #send} and {@link #receive}.
    */
   public void update(NodeReport report, Optional<PlacementTable> current) {
     table = current;
@@ -107,9 +129,11 @@ public final class NodeGossip {
   }
 
   /**
-   * Sends this node's report to those of the contacts that are due.
+   * Sends this node's report to each contact that has not been sent the current report yet, or
+   * whose own report is missing or needs a refresh.
    *
-   * @param isSteady whether no report has changed for a while, so that refreshes may be rarer
+   * @param isSteady true if no report has changed for a while, so that the longer refresh interval
+   *     applies
    */
   public void send(Collection<Address> contacts, boolean isSteady, long now) {
     var refreshAfter = isSteady ? STEADY_REFRESH_AFTER : REFRESH_AFTER;
@@ -136,11 +160,14 @@ public final class NodeGossip {
   }
 
   /**
-   * Records the report in a message, and answers a request. A stranger, which neither is a contact
-   * nor has this node's table, only learns this node's report.
+   * Records the sender's report and, if the message is a request, responds to it. A sender that is
+   * not in {@code contacts} and does not share this node's placement table is a <em>stranger</em>.
+   * The report and the table of a stranger are not accepted, and the stranger receives only this
+   * node's report.
    *
-   * @return the table in the message
-   * @throws RuntimeException if the message can't be read
+   * @return the placement table in the message, or empty if there is no table or the sender is a
+   *     stranger
+   * @throws RuntimeException if the message cannot be deserialized
    */
   public Optional<PlacementTable> receive(Received received, Set<Address> contacts, long now) {
     var gossip = (Gossip) codec.decode(Bytes.wrap(received.content()));
@@ -160,8 +187,10 @@ public final class NodeGossip {
   }
 
   /**
-   * The last stranger with the data of a cluster that has contacted this process. It is never
-   * forgotten, because a node that has lost its quorum shuts down, and may take long to restart.
+   * Returns the address of the last stranger (see {@link #receive}) that has contacted this process
+   * and has a data directory with a committed placement table. Such a node shows that a cluster
+   * with data already exists. The address is never forgotten, because a node that has lost its
+   * quorum shuts down, and may take a long time to restart.
    */
   public Optional<Address> storingStranger() {
     return storingStranger;
@@ -181,8 +210,9 @@ public final class NodeGossip {
   }
 
   /**
-   * Only nodes with a data directory pass tables on. Any other node may have kept a table from
-   * before the directories were emptied or restored.
+   * Returns true if this node should include its placement table in a message to the given node.
+   * Only nodes with a data directory pass tables on, because any other node may have kept a table
+   * from before the directories were emptied or restored.
    */
   private boolean needsTable(NodeReport receiver) {
     return self.dataDir().isPresent()
@@ -195,14 +225,18 @@ public final class NodeGossip {
     return node.uidOf(report.address()).equals(Optional.of(report.uid()));
   }
 
-  /** The last reports of all other nodes, including those that have recently become unreachable. */
+  /**
+   * Returns the last reports of all other nodes, including nodes that have recently become
+   * unreachable.
+   */
   public List<NodeReport> known() {
     return reports.values().stream().map(LastReport::report).toList();
   }
 
   /**
-   * The last reports of the nodes that this node reaches. Nodes of a foreign table need not answer
-   * pings.
+   * Returns the last reports of the nodes that are currently reachable. A node is reachable if it
+   * has sent a report within {@link #REPORT_TIMEOUT} and answers pings. A node with the placement
+   * table of another cluster does not have to answer pings.
    */
   public List<NodeReport> reached(long now) {
     return reports.values().stream()

@@ -12,18 +12,22 @@ import java.util.SortedSet;
 import org.apache.pekko.actor.Address;
 
 /**
- * What a node tells the other nodes about itself.
+ * The description of itself that each node sends to the other nodes with {@link NodeGossip}. From
+ * these reports, a node learns where the data directories are, which node leads each group, and
+ * which Pekko Cluster the other nodes have joined.
  *
- * @param uid identifies the node's process, as in the transport
+ * @param uid the uid by which the library's transport identifies the node's process
  * @param formats the format versions that the node supports
- * @param dataDir the node's data directory; empty if the node has none, or must not use it
- * @param open whether the directory has passed the {@link DataDirCheck}, so that its replicas run
- * @param table the node's placement table
- * @param ledGroups the groups that the node's replicas lead
- * @param presentDataDirs the addresses of the open directories that the node reaches, including its
- *     own, by directory id
- * @param membership the node's place in a Pekko Cluster
- * @param machines the machines that the application has initialized on the node
+ * @param dataDir the node's data directory, or empty if the node has no directory or must not use
+ *     it
+ * @param open true if the data directory has passed the {@link DataDirCheck}, so that its replicas
+ *     may run
+ * @param table the id and version of the node's placement table
+ * @param ledGroups the groups whose leader runs on the node
+ * @param presentDataDirs the node addresses of the open data directories that the node can reach,
+ *     including its own directory, by directory id
+ * @param membership the node's view of its Pekko Cluster
+ * @param machines the names of the state machines that the application has initialized on the node
  */
 public record NodeReport(
     Address address,
@@ -39,13 +43,15 @@ public record NodeReport(
     @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedSet<String> machines) {
   public NodeReport {
     machines =
-        machines == null ? Collections.emptySortedSet() : machines; // JSON omits an empty set.
+        // The JSON omits an empty set, so the field is null after deserialization.
+        machines == null ? Collections.emptySortedSet() : machines;
   }
 
   /**
-   * Identifies a placement table.
+   * Identifies a placement table and its version, so that nodes can compare their tables without
+   * sending them.
    *
-   * @param expectedDataDirs the number of its data directories that are not lost
+   * @param expectedDataDirs the number of data directories in the table that are not marked as lost
    */
   public record TableSummary(String id, long version, int expectedDataDirs) {
     public static final TableSummary NONE = new TableSummary("", -1, 0);
@@ -59,8 +65,8 @@ public record NodeReport(
     }
 
     /**
-     * Whether the tables belong to different clusters. A table of version 0 does not count: no
-     * group has stored it yet, so it can still be replaced.
+     * Returns true if the two tables belong to different clusters. A table of version 0 is never
+     * foreign, because no placement group has committed it yet, so it can still be replaced.
      */
     public boolean isForeignTo(TableSummary other) {
       return version > 0 && other.version > 0 && !id.equals(other.id);
@@ -71,8 +77,10 @@ public record NodeReport(
     }
 
     /**
-     * Orders two first tables, which exist if a node fails right after it has created one. See
-     * {@link NodeDirectory#isFoundingBlocked}.
+     * Returns true if both tables are uncommitted first tables (version 0), and this table has the
+     * greater id. A new cluster can have two first tables if a node fails right after it has
+     * created one, and another node then creates a second. See {@link
+     * NodeDirectory#isFoundingBlocked}.
      */
     public boolean outranks(TableSummary other) {
       return version == 0 && other.version == 0 && id.compareTo(other.id) > 0;
@@ -80,19 +88,26 @@ public record NodeReport(
   }
 
   /**
-   * @param self the node's uid in Pekko Cluster
-   * @param members the uids of the members that the node knows; empty until it has joined
+   * A node's view of the Pekko Cluster to which it belongs.
+   *
+   * @param self the node's own uid in Pekko Cluster
+   * @param members the uids of the cluster members that the node sees. The set is empty until the
+   *     node has joined
    */
   public record ClusterMembership(long self, SortedSet<Long> members) {}
 
   /**
-   * Describes a node to operators.
+   * The information about a node that is shown to operators.
    *
-   * @param version of this library
+   * @param version the release of this library that the node runs
+   * @param appVersion the node's {@code pekko.cluster.app-version}, if it is set
    */
   public record Label(String name, Optional<String> version, Optional<String> appVersion) {}
 
-  /** Whether this node counts {@code other} as a member of its Pekko Cluster. */
+  /**
+   * Returns true if the node that sent this report lists {@code other} as a member of its Pekko
+   * Cluster.
+   */
   public boolean hasMember(NodeReport other) {
     return membership.members().contains(other.membership.self());
   }
@@ -109,7 +124,10 @@ public record NodeReport(
     return dataDir.filter(known -> known.id().equals(id)).isPresent();
   }
 
-  /** The node's data directory, if it is open. */
+  /**
+   * Returns the node's data directory if the directory has passed the {@link DataDirCheck}, and
+   * otherwise empty.
+   */
   public Optional<DataDir> openDataDir() {
     return dataDir.filter(known -> open);
   }

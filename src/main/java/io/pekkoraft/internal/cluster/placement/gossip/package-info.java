@@ -1,5 +1,7 @@
 /**
- * How the nodes find each other and spread the placement table, over the library's own transport
- * and without Pekko Cluster; and what a node concludes from the reports of the others.
+ * The gossip protocol with which the nodes find each other, exchange reports about themselves, and
+ * distribute the placement table. It runs over the library's own transport, and does not depend on
+ * Pekko Cluster. The package also contains the conclusions that a node draws from the reports, such
+ * as which data directories are reachable and whether it may use its own directory.
  */
 package io.pekkoraft.internal.cluster.placement.gossip;

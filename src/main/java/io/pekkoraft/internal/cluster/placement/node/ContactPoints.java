@@ -11,14 +11,24 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
 
-/** Lists the addresses at which a node looks for other nodes. */
+/**
+ * Computes the addresses to which a node sends its gossip, in order to find the other nodes and
+ * exchange reports with them.
+ */
 final class ContactPoints {
   private ContactPoints() {}
 
   /**
-   * The saved addresses of the missing data directories, the members of the Pekko Cluster that may
-   * have a directory, the nodes that have reported, and the directories that they reach. So one
-   * known address is enough to find all nodes.
+   * Returns the addresses to contact. Because nodes report which data directories they can reach,
+   * one known address is enough to find all nodes. The result contains:
+   *
+   * <ul>
+   *   <li>the addresses that the placement table records for unreachable data directories, and for
+   *       this node's own directory,
+   *   <li>the members of the Pekko Cluster that may have a data directory,
+   *   <li>the nodes that have sent a report, and
+   *   <li>the data directories that the reachable nodes with the same table can reach.
+   * </ul>
    *
    * @param known the last reports of the other nodes
    */
@@ -27,7 +37,9 @@ final class ContactPoints {
       List<NodeReport> known,
       Optional<PlacementTable> table,
       List<ClusterMember> members) {
-    var contacts = new HashSet<Address>(); // Each node names all others, so most are repeated.
+    // Collect into a hash set and sort afterwards, because each node lists all the others, so most
+    // addresses are duplicates.
+    var contacts = new HashSet<Address>();
     var present = directory.present();
     table.stream()
         .flatMap(current -> current.dataDirs().values().stream())

@@ -12,8 +12,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Keeps a storing node of a cluster off storage that ends with its container or machine. A rollout
- * would replace all such disks, one after the other.
+ * Prevents a cluster node from storing replicas on ephemeral storage, which does not outlive its
+ * container or machine: an in-memory file system, a Kubernetes {@code emptyDir} volume, or the root
+ * file system of a container. Replication does not protect such data, because a rolling update
+ * would replace the disks of all nodes, one after the other.
+ *
+ * <p>The setting {@code pekko-raft.placement.allow-ephemeral-storage} allows such storage anyway.
  */
 public final class DurableStorage {
   private static final String DATA_DIR = "pekko-raft.data-dir";
@@ -25,10 +29,15 @@ public final class DurableStorage {
   private DurableStorage() {}
 
   /**
-   * @param root the directory of the file system that appears at the mount point
+   * A mounted file system, as listed in {@code /proc/self/mountinfo}.
+   *
+   * @param root the directory within the file system that is visible at the mount point
    */
   private record Mount(String root, String point, String type) {
-    /** A line of mountinfo; see proc(5). */
+    /**
+     * Matches one line of {@code /proc/self/mountinfo}, and captures the root, the mount point and
+     * the file system type. See proc(5).
+     */
     private static final Pattern LINE =
         Pattern.compile("(?m)^(?:\\S+ ){3}(\\S+) (\\S+) .*? - (\\S+)");
 
@@ -57,10 +66,13 @@ public final class DurableStorage {
   }
 
   /**
-   * Checks the directories of a node. Creates no file.
+   * Checks that the configured data and snapshot directories are suitable for the replicas of a
+   * cluster. The check creates no files.
    *
-   * @param host the host of the node's address
-   * @throws IllegalArgumentException if the node must not store replicas there
+   * @param host the host of this node's address. By default, ephemeral storage is allowed if this
+   *     is a loopback address
+   * @throws IllegalArgumentException if {@code pekko-raft.data-dir} still has its default value, or
+   *     if a directory is ephemeral and that is not allowed
    */
   public static void require(Config config, String host) {
     require(config, host, mountInfo());
@@ -102,7 +114,8 @@ public final class DurableStorage {
 
   private static void requireDurable(String key, Path directory, String mountInfo) {
     var path = withoutLinks(directory.toAbsolutePath());
-    // Of two mounts at one point, the later one hides the earlier one.
+    // Select the mount with the longest matching mount point. If two mounts have the same mount
+    // point, select the later mount, because it hides the earlier mount.
     var kind =
         Mount.parseAll(mountInfo)
             .filter(mount -> mount.contains(path))
@@ -123,7 +136,7 @@ public final class DurableStorage {
     }
   }
 
-  /** The end of the path need not exist yet. */
+  /** Resolves the symbolic links in a path whose last elements may not exist yet. */
   private static Path withoutLinks(Path path) {
     try {
       return path.toRealPath();
@@ -138,7 +151,7 @@ public final class DurableStorage {
     try {
       return new String(Files.readAllBytes(MOUNT_INFO), StandardCharsets.UTF_8);
     } catch (IOException e) {
-      return ""; // Only Linux has the file.
+      return ""; // Only Linux has this file. On other systems, ephemeral mounts are not detected.
     }
   }
 }

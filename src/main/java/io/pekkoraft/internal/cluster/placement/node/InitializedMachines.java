@@ -11,20 +11,31 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
-/** The state machines that the application has initialized on this node, by name. Thread-safe. */
+/**
+ * The registry of the state machines ("machines") that the application has initialized on this node
+ * with {@code ClusterRaft.init}, by name. The node reports these names to the other nodes, and can
+ * run a replica of a machine group only while the group's machine is registered here. Thread-safe.
+ */
 public final class InitializedMachines {
   private final ConcurrentNavigableMap<String, Machine> machines = new ConcurrentSkipListMap<>();
 
-  /** The machines whose group has existed at some time since they were initialized. */
+  /**
+   * The names of the machines whose group is known to have existed at some time after the machine
+   * was initialized.
+   */
   private final Set<String> withGroup = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param factory creates the state machine of a peer
+   * An initialized machine, with the settings for the replicas of its group.
+   *
+   * @param factory creates the state machine instance for a replica
    */
   public record Machine(Supplier<? extends StateMachine<?>> factory, PeerSettings settings) {}
 
   /**
-   * @throws IllegalStateException if the name is taken
+   * Registers a machine under the name of its group.
+   *
+   * @throws IllegalStateException if a machine with this name is already registered
    */
   public void add(String name, Machine machine) {
     if (machines.putIfAbsent(name, machine) != null) {
@@ -36,32 +47,38 @@ public final class InitializedMachines {
     }
   }
 
-  /** Gives up a machine whose group is deleted. */
+  /** Unregisters a machine whose group is being deleted. */
   public void remove(String name) {
     withGroup.remove(name);
     machines.remove(name);
   }
 
-  /** The initialized machines that have not been {@linkplain #recordExisting seen with a group}. */
+  /**
+   * Returns the names of the registered machines whose group has not yet been {@linkplain
+   * #recordExisting confirmed to exist} since the machine was initialized.
+   */
   Set<String> notSeenWithGroup() {
     var names = names();
     names.removeAll(withGroup);
     return names;
   }
 
-  /** Records that the group of a machine has existed after the machine was initialized. */
+  /**
+   * Records that the group of the given machine existed at some time after the machine was
+   * initialized.
+   */
   void recordExisting(String name) {
     withGroup.add(name);
   }
 
   /**
-   * Handles the news that a group has been deleted. The node gives up the machine, because the
-   * group would otherwise be founded again at once.
+   * Handles the discovery that a machine group has been deleted. The node unregisters the machine,
+   * because the placement would otherwise bootstrap the group again immediately.
    *
-   * <p>The news may be older than the call of {@code ClusterRaft.init}, for example if this node
-   * was down during the deletion and has restarted with its saved table. That call asks for a new
-   * group, so the node keeps a machine that it has never {@linkplain #recordExisting seen with a
-   * group}.
+   * <p>The deletion may have happened before the call of {@code ClusterRaft.init}, for example if
+   * this node was down during the deletion and has restarted with its saved placement table. In
+   * that case the call asks for a new group. The node therefore keeps a machine whose group has not
+   * been {@linkplain #recordExisting confirmed to exist} since the machine was initialized.
    */
   void onGroupDeleted(String name) {
     if (withGroup.contains(name)) {

@@ -22,8 +22,13 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 
 /**
- * The placement as this node knows it. Only the {@link PlacementActor} changes it, apart from its
- * {@link #machines}; any thread may read it.
+ * This node's current view of the placement: its copy of the placement table, the latest reports of
+ * the other nodes, and the progress of its own start. The {@link PlacementActor} publishes its
+ * state here so that any thread can read it without sending a message. For example, the transport
+ * uses this object as the {@link PeerLocator} that finds the node of a peer.
+ *
+ * <p>Only the actor updates this object, except for the {@link #machines}, which the application's
+ * threads also change.
  */
 public final class KnownPlacement implements PeerLocator {
   private volatile State state = new State(Optional.empty(), Map.of(), Set.of(), Set.of());
@@ -49,9 +54,12 @@ public final class KnownPlacement implements PeerLocator {
       Set<Address> contacts) {}
 
   /**
-   * @param owners the process of each data directory, by the directory's id
-   * @param known the other nodes that have reported
-   * @param contacts the nodes that may send requests
+   * Publishes the current placement table and the locations of the peers.
+   *
+   * @param owners the report of the process that is accepted as the owner of each data directory,
+   *     by directory id
+   * @param known the last reports of the other nodes
+   * @param contacts the addresses of the nodes that may send requests to this node
    */
   void update(
       Optional<PlacementTable> table,
@@ -80,8 +88,10 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * A data directory that only another node reaches is pinged too, because pings find a relay to
-   * it.
+   * Returns the address of the given node and, if that node shares this node's table, the addresses
+   * of the data directories that it can reach. The transport pings all these addresses. A directory
+   * that only the other node can reach is included, because the pings discover a node that can
+   * relay messages to it.
    */
   private static Stream<Address> withItsDataDirs(NodeReport node, Optional<PlacementTable> table) {
     var sharesTable = table.filter(own -> own.id().equals(node.table().id())).isPresent();
@@ -111,15 +121,19 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * @param number the number of this node's data directory; empty while the table does not contain
-   *     it
+   * Publishes the number that this node's data directory has in the placement table.
+   *
+   * @param number the number of the directory, or empty while the table does not contain the
+   *     directory
    */
   void setOwnDataDir(Optional<Integer> number) {
     ownDataDir = number;
   }
 
   /**
-   * @param newProblem why this node can't use the groups; empty when it can
+   * Publishes or clears the problem that keeps this node from being ready.
+   *
+   * @param newProblem the reason why this node cannot use the groups, or empty if it can use them
    */
   void setProblem(Optional<Problem> newProblem) {
     problem = newProblem;
@@ -129,22 +143,35 @@ public final class KnownPlacement implements PeerLocator {
     return problem;
   }
 
-  /** See {@code Placement.placed}. */
+  /**
+   * Returns the future that completes when this node has a committed placement table. See {@code
+   * Placement.placed}.
+   */
   public CompletableFuture<Done> placed() {
     return placed;
   }
 
-  /** See {@code Placement.opened}. */
+  /**
+   * Returns the future that completes when this node has a committed placement table and has opened
+   * its data directory, if it has one. See {@code Placement.opened}.
+   */
   public CompletableFuture<Done> opened() {
     return opened;
   }
 
-  /** See {@code Placement.clusterVerified}. */
+  /**
+   * Returns the future that completes when this node's Pekko Cluster is known to use the same
+   * placement table, and the table records this node if that is required. See {@code
+   * Placement.clusterVerified}.
+   */
   public CompletableFuture<Done> clusterVerified() {
     return clusterVerified;
   }
 
-  /** See {@code Placement.refused}. */
+  /**
+   * Returns the future that completes with the reason if this node is rejected and must not use the
+   * groups. See {@code Placement.refused}.
+   */
   public CompletableFuture<Throwable> refused() {
     return refused;
   }
@@ -161,7 +188,10 @@ public final class KnownPlacement implements PeerLocator {
     return observation;
   }
 
-  /** The present data directories that have saved at least this version of the table. */
+  /**
+   * Returns the numbers of the reachable, open data directories that have saved at least the given
+   * version of the placement table.
+   */
   public Set<Integer> dataDirsWithVersion(long version) {
     return directory.stream()
         .flatMap(nodes -> nodes.present().entrySet().stream())
@@ -171,14 +201,20 @@ public final class KnownPlacement implements PeerLocator {
         .collect(Collectors.toSet());
   }
 
-  /** The groups that have a peer on this node's data directory. */
+  /**
+   * Returns the names of the groups for which the placement table assigns a replica to this node's
+   * data directory.
+   */
   public SortedSet<String> ownGroups() {
     return ownDataDir
         .flatMap(dataDir -> table().map(current -> current.groupsOn(dataDir)))
         .orElseGet(TreeSet::new);
   }
 
-  /** The process that runs a peer; empty while no node has reported its data directory. */
+  /**
+   * Returns the last report of the process that runs the given peer, or empty while no node has
+   * reported the peer's data directory.
+   */
   public Optional<NodeReport> ownerOf(PeerId peer) {
     return Optional.ofNullable(state.owners().get(peer));
   }
@@ -221,8 +257,9 @@ public final class KnownPlacement implements PeerLocator {
   }
 
   /**
-   * Whether a machine group is not formed, or too few nodes have its machine. A rollout that adds
-   * or removes the machine could not go on if that kept a node from being ready.
+   * Returns true for a machine group that is still forming, or whose state machine is initialized
+   * on too few nodes for a quorum. Such a group must not keep this node from being ready, because a
+   * rollout that adds or removes the state machine could then never continue.
    */
   private boolean waitsForOtherNodes(PlacementTable table, String group) {
     return table.isForming(group)

@@ -22,14 +22,17 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Starts and stops the replicas on this node's data directory, at most one for each group.
- * Thread-safe.
+ * Starts, stops and deletes the replicas in this node's data directory. At most one replica of each
+ * group runs at a time. The callers decide which replicas should run. Thread-safe.
  */
 public final class LocalReplicas {
   private final ActorSystem<?> system;
   private final Map<String, Running> running = new TreeMap<>();
 
-  /** Makes the names of the actors unique: a stopped actor's name is not available at once. */
+  /**
+   * The number of replicas started so far. It makes each actor name unique, because the name of a
+   * stopped actor cannot be reused immediately.
+   */
   private int starts;
 
   private record Running(int dataDir, ActorRef<Stop> host, CompletableFuture<Done> stopped) {}
@@ -45,7 +48,7 @@ public final class LocalReplicas {
     return new TreeSet<>(running.keySet());
   }
 
-  /** Starts the replica of a group, unless one is running. */
+  /** Starts the replica of a group, unless a replica of that group is already running. */
   public synchronized void start(int dataDir, String group, Supplier<Behavior<Void>> peer) {
     if (!running.containsKey(group) || running.get(group).stopped().isDone()) {
       var stopped = new CompletableFuture<Done>();
@@ -67,7 +70,10 @@ public final class LocalReplicas {
         });
   }
 
-  /** Stops the replica of a group, if it runs under this data directory number. */
+  /**
+   * Stops the replica of a group if it was started under the given data directory number. The
+   * result completes when the replica has stopped, or immediately if no such replica is running.
+   */
   public synchronized CompletionStage<Done> stop(int dataDir, String group) {
     var replica = running.get(group);
     if (replica == null || replica.dataDir() != dataDir || replica.stopped().isDone()) {
@@ -80,7 +86,8 @@ public final class LocalReplicas {
   /**
    * Deletes all data of a stopped replica.
    *
-   * @param eventMachine creates the state machine of an event group, which has files of its own
+   * @param eventMachine creates the state machine of an event group. It is needed because that
+   *     state machine keeps files of its own, which must be deleted too
    */
   CompletionStage<Done> erase(
       String group,
@@ -92,7 +99,10 @@ public final class LocalReplicas {
         : PeerStorage.erase(system, group, peer, settings);
   }
 
-  /** Stops all replicas, except those that run under the given data directory number. */
+  /**
+   * Stops all replicas except those that were started under the given data directory number. If
+   * {@code dataDir} is empty, all replicas are stopped.
+   */
   synchronized void stopAllExcept(Optional<Integer> dataDir) {
     running.forEach(
         (group, replica) -> {

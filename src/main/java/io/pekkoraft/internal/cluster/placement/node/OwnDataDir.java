@@ -31,12 +31,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 
 /**
- * This node's data directory: saves the placement table, starts the peers that the table assigns to
- * the directory, and deletes the peers that have been moved away or whose groups are gone. Not
- * thread-safe.
+ * Keeps this node's data directory in line with the placement table, on behalf of the {@link
+ * PlacementActor}. It saves each new table, starts the peers (the Raft actors of the replicas) that
+ * the table assigns to the directory, and deletes the peers that have been moved to other nodes or
+ * whose groups have been deleted.
+ *
+ * <p>Not thread-safe, except where a method states otherwise.
  */
 public final class OwnDataDir {
-  /** No further peers start while this many started peers know no leader. */
+  /**
+   * The maximum number of newly started peers that have not found a leader yet. While this limit is
+   * reached, no further peers start, because many simultaneous elections delay each other.
+   */
   private static final int MAX_PEERS_WITHOUT_LEADER = 64;
 
   /** The time after which a peer without a leader no longer delays the start of others. */
@@ -56,14 +62,19 @@ public final class OwnDataDir {
   private final StartThrottle startThrottle =
       new StartThrottle(MAX_PEERS_WITHOUT_LEADER, LEADER_TIMEOUT.toNanos());
 
-  /** For each peer that was moved away, why the last attempt to delete it failed. */
+  /**
+   * For each peer that was moved away and could not be deleted, the reason why the last attempt
+   * failed.
+   */
   private final Map<RemovedPeer, Throwable> deletionFailures = new LinkedHashMap<>();
 
-  /** The peers that are being deleted. */
+  /** The deletions that are in progress, by peer. */
   private final Map<RemovedPeer, CompletionStage<Boolean>> deletions = new HashMap<>();
 
   /**
-   * @param machine creates the state machine of an event group
+   * Loads the directory's id and its saved placement table. No peer is started yet.
+   *
+   * @param machine creates the state machine for a replica of an event group
    */
   public OwnDataDir(
       ActorSystem<?> system,
@@ -88,7 +99,10 @@ public final class OwnDataDir {
     return saved.dataDirId();
   }
 
-  /** Whether the directory had yet to be filled when the node started. Called on any thread. */
+  /**
+   * Returns true if the directory had not received its replicas yet when the node started, for
+   * example because the disk is new. This method may be called on any thread.
+   */
   public boolean isNew() {
     return isNew;
   }
@@ -97,7 +111,11 @@ public final class OwnDataDir {
     return saved.table();
   }
 
-  /** See {@link SavedPlacement#save}. A replaced first table had other founders. */
+  /**
+   * Saves a placement table (see {@link SavedPlacement#save}). If the table has a different id, it
+   * replaces an uncommitted first table. All peers are then stopped, because they were started with
+   * the founding members of the replaced table.
+   */
   void save(PlacementTable table) {
     var replacesFirstTable = savedTable().filter(old -> !old.id().equals(table.id())).isPresent();
     saved.save(table);
@@ -107,8 +125,9 @@ public final class OwnDataDir {
   }
 
   /**
-   * Starts as many further peers as the {@link StartThrottle} allows. Peers from before the data
-   * directory got a new number are stopped first.
+   * Starts as many of the assigned peers as the {@link StartThrottle} allows. If the data directory
+   * has been given a new number in the table, the peers that still run under the old number are
+   * stopped first.
    */
   void startPeers(int dataDir, long nowNanos) {
     replicas.stopAllExcept(Optional.of(dataDir));
@@ -125,8 +144,10 @@ public final class OwnDataDir {
   }
 
   /**
-   * A table of version 0 may still be replaced, so it starts only the placement group. A machine
-   * group waits for its machine.
+   * Returns true if the peer of the given group may start now. While the table has version 0, only
+   * the placement group starts, because that table is uncommitted and may still be replaced. The
+   * peer of a machine group starts only after the application has initialized the group's state
+   * machine on this node.
    */
   private boolean mayStart(String group) {
     var table = knownPlacement.table().orElseThrow();
@@ -135,7 +156,10 @@ public final class OwnDataDir {
         : group.equals(PlacementTable.GROUP) || table.version() > 0;
   }
 
-  /** The groups whose peers run on this node. Called on any thread. */
+  /**
+   * Returns the names of the groups whose peers are running on this node. This method may be called
+   * on any thread.
+   */
   public Set<String> runningGroups() {
     return replicas.runningGroups();
   }
@@ -168,19 +192,23 @@ public final class OwnDataDir {
         group, PlacementTable.peerOn(dataDir), founders, own.factory(), own.settings());
   }
 
-  // Removed peers.
+  // Deletion of peers that no longer belong in this data directory.
 
   /**
-   * Stops and deletes the peers that have been moved away. A peer is deleted only when its group
-   * confirms that the peer is no longer a member.
+   * Stops and deletes the peers that the table no longer assigns to this directory. A peer is
+   * deleted only after its group has confirmed that the peer is no longer a member, or if the whole
+   * machine group has been removed from the table.
    *
-   * @param onEnded called on any thread when an attempt to delete a peer has ended
+   * @param onEnded is called on an arbitrary thread when an attempt to delete a peer has finished,
+   *     successfully or not
    */
   void deleteRemovedPeers(Consumer<DeletionResult> onEnded) {
     var removed = new ArrayList<>(saved.removedPeers());
     Collections.shuffle(
         removed,
-        ThreadLocalRandom.current()); // Groups that do not answer must not hold up the others.
+        // Use a random order, so that groups that do not respond cannot block the deletions of
+        // other groups.
+        ThreadLocalRandom.current());
     var table = knownPlacement.table().orElseThrow();
     for (var peer : removed) {
       var isGroupGone =
@@ -202,8 +230,8 @@ public final class OwnDataDir {
   /**
    * The result of an attempt to delete a peer that has been moved away.
    *
-   * @param isDeleted false after a failure, and while the group has not confirmed that it has
-   *     removed the peer
+   * @param isDeleted true if the peer's data was deleted. False if the attempt failed, or if the
+   *     group has not yet confirmed that it has removed the peer
    */
   record DeletionResult(RemovedPeer peer, boolean isDeleted, Optional<Throwable> failure) {}
 
@@ -215,12 +243,17 @@ public final class OwnDataDir {
       if (result.isDeleted()) {
         saved.recordDeleted(result.peer());
       }
-    } catch (UncheckedIOException e) { // The deletion is repeated.
+      // If this write fails, the peer stays in the saved list of removed peers, and the deletion is
+      // retried.
+    } catch (UncheckedIOException e) {
       deletionFailures.put(result.peer(), e);
     }
   }
 
-  /** Describes a deletion whose last attempt has failed. */
+  /**
+   * Returns a warning about one of the peers whose last deletion attempt failed, or empty if there
+   * is no such peer.
+   */
   Optional<String> deletionWarning() {
     deletionFailures.keySet().retainAll(saved.removedPeers());
     return deletionFailures.entrySet().stream()
@@ -249,8 +282,9 @@ public final class OwnDataDir {
                     versioned ->
                         versioned.filter(known -> !known.configuration().contains(peer)).isPresent()
                             && !knownPlacement.peers(group).contains(peer));
-    // The peer is stopped once it or its group knows of the removal. Only the group's answer after
-    // the stop allows the deletion: until the peer has stopped, the group could add it again.
+    // Stop the peer once either the peer or its group reports the removal. Then ask the group again
+    // before deleting the data, because the group could have added the peer back at any time until
+    // the peer stopped.
     return knowsOfRemoval(group, peer)
         .thenCompose(knows -> knows ? CompletableFuture.completedStage(true) : isRemoved.get())
         .thenCompose(
@@ -261,7 +295,11 @@ public final class OwnDataDir {
         .thenCompose(removed -> removed ? erase(group, peer) : notDeleted());
   }
 
-  /** An operator has deleted this machine group, or it has never served. */
+  /**
+   * Stops and deletes a peer whose machine group is no longer in the table, without asking the
+   * group for confirmation. Either an operator has deleted the group, or the group has never served
+   * requests.
+   */
   private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed) {
     return replicas
         .stop(removed.dataDir(), removed.group())
@@ -272,7 +310,10 @@ public final class OwnDataDir {
     return replicas.erase(group, peer, groups.settingsOf(group), machine).thenApply(done -> true);
   }
 
-  /** Whether a peer on this node has a configuration that no longer contains the peer. */
+  /**
+   * Returns true if the given peer on this node is a follower whose configuration no longer
+   * contains the peer itself.
+   */
   private CompletionStage<Boolean> knowsOfRemoval(String group, PeerId peer) {
     return groups
         .of(group)

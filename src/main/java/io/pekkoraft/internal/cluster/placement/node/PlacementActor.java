@@ -61,57 +61,69 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.slf4j.event.Level;
 
 /**
- * Makes this node run the replicas that the placement table assigns to it. The table says which
+ * Makes this node run the replicas that the placement table assigns to it. The table lists which
  * data directories hold the replicas of each Raft group. Each node of a cluster has one such actor.
  *
  * <p>The table is replicated by a Raft group of its own, the placement group. But a starting node
- * can't simply ask that group: only the table says where it runs, and after a stop of all nodes it
- * does not run at all. So each node saves the table, starts from its saved one, and learns newer
- * versions by gossip. The gossip also carries each node's description of itself, its {@link
- * NodeReport}.
+ * cannot simply ask that group: only the table records where the group runs, and after a shutdown
+ * of all nodes the group is not running at all. So each node saves the table, starts from its saved
+ * copy, and learns newer versions by gossip. The gossip also carries each node's description of
+ * itself, its {@link NodeReport}.
  *
- * <p>Like a Kubernetes controller, the actor does not act on single changes. Every 250 ms, and when
- * it has news, {@link #reconcile} takes whichever of these steps is possible:
+ * <p>Like a Kubernetes controller, the actor compares the desired state with the actual state
+ * instead of reacting to individual changes. Every 250 ms, and when new information arrives, {@link
+ * #reconcile} performs those of the following steps that are possible:
  *
  * <ol>
- *   <li>Get a table: the saved one or a received one, or create the first one of a new cluster.
- *   <li>Open the data directory, if {@link DataDirCheck} finds that it is neither a clone of
- *       another one nor from another cluster. If it is, the node is <em>refused</em>, and shuts
- *       down.
- *   <li>Publish the table in the {@link KnownPlacement}, by which the node routes its requests.
+ *   <li>Obtain a table: use the saved table or a received table, or create the first table of a new
+ *       cluster.
+ *   <li>Open the data directory, if {@link DataDirCheck} finds that it is neither a copy of another
+ *       directory nor from another cluster. If the check fails, the node is rejected
+ *       (<em>refused</em> in the code), and shuts down.
+ *   <li>Publish the table in the {@link KnownPlacement}, which the node uses to route its requests.
  *   <li>Start the replicas that the table assigns to this data directory.
  * </ol>
  *
- * <p>While the cluster is healthy and nothing changes, it does so only once a second ({@link
- * ReconcilePace}).
+ * <p>While the cluster is healthy and nothing changes, the actor reconciles only once a second (see
+ * {@link ReconcilePace}).
  *
  * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D.
- * D hears of version 8, saves it, and starts an empty peer (the Raft actor of a replica), which the
- * group's leader fills. A later version ends the move, and C deletes its replica.
+ * D receives version 8, saves it, and starts an empty peer (the Raft actor of a replica), to which
+ * the group's leader sends the data. A later version completes the move, and C deletes its replica.
  *
- * <p>This actor only follows such decisions. The {@link PlacementDriver} makes them, and runs as
- * its child while this node leads the placement group.
+ * <p>This actor only carries out such decisions. The {@link PlacementDriver} makes them, and runs
+ * as a child of this actor while this node leads the placement group.
  */
 public final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
-  /** How long a node contacts the seed nodes even if it misses no data directory. */
+  /**
+   * How long after obtaining its first table a node keeps contacting the seed nodes, even if it can
+   * already reach all data directories in the table.
+   */
   private static final Duration SEED_SEARCH_TIME = Duration.ofSeconds(30);
 
-  /** How long a node without a data directory keeps a new table that no directory has confirmed. */
+  /**
+   * The minimum time for which a node without a data directory keeps a newly received table that no
+   * storing node has reported yet. See {@link #isTableAbandoned}.
+   */
   private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 
-  /** How long a refused node waits for a join that may be under way, so that it leaves in order. */
+  /**
+   * How long a rejected node waits for a Pekko Cluster join that may be in progress before it shuts
+   * down. The wait lets the node leave the cluster gracefully.
+   */
   private static final Duration JOIN_TIME = Duration.ofSeconds(5);
 
   /**
-   * With this many contacts, changed reports wait for the next tick: see {@link #reconcileSoon}.
+   * The number of contacts from which a changed report is handled on the next tick instead of
+   * immediately. See {@link #reconcileSoon}.
    */
   private static final int LARGE_CLUSTER_NODES = 8;
 
   private final Setup setup;
 
-  /** Shows the state of this actor to the other threads of the node. */
+  /** Publishes the state of this actor to the other threads of the node. */
   private final KnownPlacement known;
 
   private final RaftNode node;
@@ -123,49 +135,68 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final DataDirOwners owners = new DataDirOwners();
   private final ReconcilePace<Inputs> pace = new ReconcilePace<>();
 
-  /** The groups whose leader runs on this node. All of them are in {@link #table}. */
+  /**
+   * The groups whose leader runs on this node. The set contains only groups that are listed in
+   * {@link #table}.
+   */
   private final SortedSet<String> ledGroups = new TreeSet<>();
 
   /**
-   * The table in use; empty until the node has one. A node with a data directory saves it before it
-   * uses it, so a restart never returns to an older one. Version 0 is the first table of a new
-   * cluster, which the placement group has not committed yet.
+   * The placement table in use, or empty until the node has obtained a table. A node with a data
+   * directory saves each table before using it, so a restart never goes back to an older version.
+   * Version 0 is the first table of a new cluster, which the placement group has not committed yet.
    */
   private Optional<PlacementTable> table;
 
-  /** When this process first had a table; until then, when it started. */
+  /**
+   * The time at which this process first had a table. Until then, the time at which this actor
+   * started.
+   */
   private long firstTableAtNanos;
 
-  /** When {@link #adopt} last replaced the table. */
+  /** The time at which {@link #adopt} last replaced the table. */
   private long latestTableAtNanos;
 
-  /** When the node was refused; meaningful only if {@link #isRefused}. */
+  /**
+   * The time at which the node was rejected. The value is meaningful only if {@link #isRefused}
+   * returns true.
+   */
   private long refusedAtNanos;
 
   /**
-   * Whether replicas may run. If so, the node has a data directory and a table, and is not refused.
+   * True if this node's replicas may run. This implies that the node has a data directory and a
+   * table, and has not been rejected.
    */
   private boolean isDataDirOpen;
 
-  /** Whether this node has started with a saved table that its cluster has not confirmed yet. */
+  /**
+   * True if this node has started with a saved table, and has not yet confirmed that its Pekko
+   * Cluster uses the same table. Until then, the table may belong to another cluster.
+   */
   private boolean mayHaveForeignTable;
 
-  /** Whether {@link #checkMachineGroups} waits for an answer. */
+  /** True while {@link #checkMachineGroups} is waiting for a response from the placement group. */
   private boolean isCheckingMachineGroups;
 
-  /** The reports of this node and of the nodes that it reaches, as of the last reconciliation. */
+  /** The reports of this node and of the nodes that it can reach, as of the last reconciliation. */
   private NodeDirectory nodes;
 
-  /** The nodes to which this one sends its gossip; never itself. */
+  /**
+   * The addresses to which this node sends its gossip. The set never contains this node's own
+   * address.
+   */
   private SortedSet<Address> contacts;
 
-  /** Present exactly while this node leads the placement group. */
+  /** The placement driver, which is present exactly while this node leads the placement group. */
   private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
 
   /**
+   * The settings and dependencies of the actor.
+   *
    * @param groupCount the configured number of event groups
    * @param replicas the configured number of replicas of each group
-   * @param ownDataDir empty on a node that only sends commands
+   * @param ownDataDir this node's data directory, or empty if the node stores no replicas and only
+   *     sends commands
    */
   public record Setup(
       PlacementSettings settings,
@@ -176,7 +207,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       GroupClients groups,
       PekkoCluster cluster) {}
 
-  /** The state from which a tick derives its work on a node that has completed its start. */
+  /**
+   * The state that determines the work of a tick once the node has finished starting. {@link
+   * ReconcilePace} skips most ticks while this state does not change.
+   */
   private record Inputs(
       Optional<PlacementTable> table,
       List<ClusterMember> members,
@@ -187,17 +221,21 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   public sealed interface Message {}
 
   /**
-   * A table from the placement group. The reply follows when the actor has handled it. The
-   * placement then shows it, unless this node has a better table, can't save this one, or is
-   * refused.
+   * Passes a table that the placement group has stored, or that a loss-of-quorum recovery has
+   * created, to the actor. The actor replies when it has handled the table. By then, {@link
+   * KnownPlacement} contains the table, unless this node already has a table that takes precedence,
+   * cannot save the table, or has been rejected.
    */
   public record TableStored(PlacementTable table, ActorRef<Done> replyTo) implements Message {}
 
   private record Tick() implements Message {}
 
   /**
-   * @param machines the machines that were initialized before the table was read
-   * @param stored the table of the placement group; empty if it could not be read
+   * The result of the read that {@link #checkMachineGroups} has started.
+   *
+   * @param machines the names of the state machines to check, all of which were initialized before
+   *     the table was read
+   * @param stored the table of the placement group, or empty if it could not be read
    */
   private record MachineGroupsChecked(Set<String> machines, Optional<PlacementTable> stored)
       implements Message {}
@@ -249,7 +287,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     Behavior<Message> actor =
         Behaviors.setup(
             context -> Behaviors.withTimers(timers -> new PlacementActor(context, timers, setup)));
-    // An unreadable message of another node must not end the placement.
+    // Resume after a failure, because an unreadable message from another node must not stop this
+    // actor.
     return Behaviors.supervise(actor).onFailure(SupervisorStrategy.resume());
   }
 
@@ -289,7 +328,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     if (!isRefused()) {
       log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(nodes, table, nanoTime()));
     } else if (nodes.self().hasJoined() || since(refusedAtNanos).compareTo(JOIN_TIME) > 0) {
-      setup.cluster().shutDown(); // A member gets shards, whose entities could not recover here.
+      // Shut the rejected node down, because as a cluster member it would be assigned shards whose
+      // entities cannot recover here.
+      setup.cluster().shutDown();
     }
     table.ifPresent(
         current ->
@@ -314,7 +355,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         known.machines().names());
   }
 
-  /** Whether this node is starting or refused, has a fault, or misses a data directory. */
+  /**
+   * Returns true if no tick may be skipped, because this node is still starting, has been rejected,
+   * has a pending warning, has not joined the Pekko Cluster, or cannot reach an expected data
+   * directory.
+   */
   private boolean isWaiting() {
     return known.problem().isPresent()
         || log.hasLastingCondition()
@@ -335,7 +380,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return before.equals(gossip.known()) ? Behaviors.same() : reconcileSoon();
   }
 
-  /** All nodes report each change, so in a large cluster the next tick takes them together. */
+  /**
+   * Reconciles immediately in a small cluster, and otherwise leaves the work to the next tick.
+   * Every node reports each change, so in a large cluster it is cheaper to handle these reports
+   * together.
+   */
   private Behavior<Message> reconcileSoon() {
     return contacts.size() < LARGE_CLUSTER_NODES ? reconcile() : Behaviors.same();
   }
@@ -349,7 +398,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return Behaviors.same();
   }
 
-  /** Takes those steps of the class comment that are possible now. Repeating it does no harm. */
+  /**
+   * Performs those steps listed in the class comment that are possible now: obtaining a table,
+   * opening the data directory, publishing the table, and starting replicas. It is safe to call
+   * this method repeatedly.
+   */
   private Behavior<Message> reconcile() {
     var members = setup.cluster().members();
     var memberAddresses = members.stream().map(ClusterMember::address).collect(Collectors.toSet());
@@ -373,7 +426,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return Behaviors.same();
   }
 
-  /** Builds this node's own report, and combines it with those of the others. */
+  /**
+   * Builds this node's own report, and combines it with the reports of the reachable nodes in
+   * {@link #nodes}.
+   */
   private void updateNodes(List<ClusterMember> members) {
     var settings = setup.settings();
     var dataDir =
@@ -410,7 +466,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                     settings.nodeName(), LibraryVersion.VERSION, setup.cluster().appVersion()),
                 known.machines().names()),
             gossip.reached(nanoTime()));
-    // This completes the report above, which holds this map and not a copy of it.
+    // Fill in the present data directories last. This completes the report created above, which
+    // refers to this map rather than to a copy.
     nodes.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
   }
 
@@ -426,11 +483,12 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     contacts.remove(node.address());
   }
 
-  // The data directory.
+  // Opening the data directory.
 
   /**
-   * Opens the data directory, waits, or refuses the node. In a new cluster, it creates the table
-   * first.
+   * Acts on the {@link DataDirCheck}: opens the data directory, keeps waiting, or rejects the node.
+   * If the node has no table yet, the method instead checks whether this node should create the
+   * first table of a new cluster.
    */
   private void checkDataDir(List<ClusterMember> members, Set<Address> configured) {
     var oldest = oldestStoringMember(members);
@@ -452,7 +510,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Lets this node's requests pass once its cluster has the same table, and that table knows it.
+   * Allows this node to send requests to the groups once two conditions hold. A table loaded from
+   * disk must be confirmed to be the table that the node's Pekko Cluster uses. In addition, the
+   * table must record this node where {@link ClusterJoiner#isKnownToFounders} requires that.
    */
   private void verifyCluster(Optional<NodeReport> oldest) {
     if (oldest.filter(member -> member.table().hasSameId(tableSummary())).isPresent()) {
@@ -465,8 +525,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * The report of the oldest reachable member that may store data; empty until it has sent one. Its
-   * table shows which event store this Pekko Cluster uses.
+   * Returns the report of the oldest reachable cluster member that may have a data directory, or
+   * empty until that member has sent a report. The member's placement table shows which event store
+   * this Pekko Cluster uses.
    */
   private Optional<NodeReport> oldestStoringMember(List<ClusterMember> members) {
     return members.stream()
@@ -475,7 +536,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         .flatMap(member -> nodes.nodeAt(member.address()));
   }
 
-  /** Stops the peers and the driver of this node for good. A later tick shuts the node down. */
+  /**
+   * Rejects this node: permanently stops its peers and its placement driver, and publishes the
+   * reason. A later tick shuts the node down.
+   */
   private void refuse(IllegalStateException reason) {
     isDataDirOpen = false;
     refusedAtNanos = nanoTime();
@@ -499,16 +563,18 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     log.log(Topic.DATA_DIR_STATE, Level.INFO, reason);
   }
 
-  // The table.
+  // Obtaining and applying the placement table.
 
   private TableSummary tableSummary() {
     return table.map(TableSummary::of).orElse(TableSummary.NONE);
   }
 
   /**
-   * Asks the placement group whether the groups of newly initialized machines still exist. Only
-   * then does a later deletion end the initialization. The node's own table can't answer that, and
-   * neither can gossip: even a new leader of the placement group may have an outdated table.
+   * Asks the placement group whether the groups of newly initialized state machines still exist. A
+   * later deletion of a group unregisters its state machine only after this confirmation (see
+   * {@link InitializedMachines#onGroupDeleted}). Neither this node's table nor gossip can give the
+   * confirmation, because even a new leader of the placement group may have an outdated copy of the
+   * table.
    */
   private void checkMachineGroups(PlacementTable current) {
     var machines = known.machines().notSeenWithGroup();
@@ -523,7 +589,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     }
   }
 
-  /** After a failure, the next reconciliation repeats the check. */
+  /**
+   * Records which of the checked machine groups existed when the table was read. If the read has
+   * failed, the next reconciliation repeats the check.
+   */
   private Behavior<Message> onMachineGroupsChecked(MachineGroupsChecked checked) {
     isCheckingMachineGroups = false;
     checked.stored().ifPresent(this::adopt);
@@ -535,7 +604,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             name -> {
               known.machines().recordExisting(name);
               if (!current.isMachineGroup(name)) {
-                known.machines().onGroupDeleted(name); // The deletion has overtaken the answer.
+                // The group was deleted after the read, and the newer table arrived before the
+                // response.
+                known.machines().onGroupDeleted(name);
               }
             });
     return Behaviors.same();
@@ -545,7 +616,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return new PlacementGroup(setup.groups()).store(next).thenAccept(tableReceiver());
   }
 
-  /** A callback that passes a committed table to this actor. Any thread may call it. */
+  /**
+   * Returns a callback that passes a committed table to this actor. The callback may be called on
+   * any thread.
+   */
   private Consumer<PlacementTable> tableReceiver() {
     var self = getContext().getSelf();
     ActorRef<Done> ignore = getContext().getSystem().ignoreRef();
@@ -566,9 +640,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * If all seed nodes have lost their disks, they can't tell that from a first start, except that
-   * the remaining nodes keep contacting them. This node does not take the table of such a stranger,
-   * which may also belong to an unrelated cluster that once used this address.
+   * Reports that this node will not create a new, empty cluster, because an unknown node with
+   * existing data has contacted it. If all seed nodes have lost their disks, such contacts from the
+   * remaining nodes are the only sign that this is not a first start. This node does not adopt the
+   * unknown node's table either, because that node may belong to an unrelated cluster that once
+   * used this address.
    */
   private void reportExistingCluster(Address stranger) {
     var reason =
@@ -582,7 +658,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     log.log(Topic.DATA_DIR_STATE, Level.WARN, reason);
   }
 
-  /** Saves and uses a table, unless this node has a better one. Returns whether it has done so. */
+  /**
+   * Saves the given table and starts using it, if it should replace this node's current table.
+   * Returns true if the table was adopted. If the table has an unsupported format version or a
+   * different number of event groups, the node is rejected instead.
+   */
   private boolean adopt(PlacementTable next) {
     if (isRefused() || !shouldAdopt(TableSummary.of(next))) {
       return false;
@@ -619,7 +699,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         .filter(name -> !next.isMachineGroup(name))
         .forEach(known.machines()::onGroupDeleted);
     table = Optional.of(next);
-    ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
+    // Drop deleted groups here, because a leader that is stopped does not report a role change.
+    ledGroups.retainAll(next.groups().keySet());
     return true;
   }
 
@@ -637,10 +718,15 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Whether a table should replace this node's. Normally it must be a newer version. There are two
-   * exceptions. If two nodes of a new cluster have each made a first table, and that blocks the
-   * start, the table with the higher rank wins. And a table is replaced if no storing node has it
-   * any more.
+   * Returns true if the given table should replace this node's table. Normally it must be a newer
+   * version, but there are two exceptions:
+   *
+   * <ul>
+   *   <li>If two nodes of a new cluster have each created a first table, and this blocks the
+   *       bootstrap of the placement group, the table with the higher rank wins.
+   *   <li>A node without a data directory replaces a table that no storing node has any more (see
+   *       {@link #isTableAbandoned}).
+   * </ul>
    */
   private boolean shouldAdopt(TableSummary next) {
     return next.supersedes(tableSummary())
@@ -649,9 +735,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Whether this node has no data directory, and its table is still ahead of all storing nodes that
-   * it reaches, seconds after it arrived. Their directories were then emptied or restored from a
-   * backup, and this node must follow them.
+   * Returns true if this node has no data directory, and no reachable storing node has this node's
+   * table in the same or a newer version, although the table arrived more than {@link
+   * #CONFIRMATION_TIME} ago. This happens when the data directories have been emptied or restored
+   * from a backup, and this node must then adopt the storing nodes' table.
    */
   private boolean isTableAbandoned() {
     return setup.ownDataDir().isEmpty()
@@ -660,12 +747,16 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             .allMatch(other -> tableSummary().supersedes(other.table()));
   }
 
-  /** Starts the assigned replicas, and tells the waiting parts of the node how far the start is. */
+  /**
+   * Starts the replicas that the table assigns to this node, and completes the futures in {@link
+   * KnownPlacement} on which the rest of the node waits during its start.
+   */
   private void applyTable(PlacementTable current) {
     current
         .machines()
         .keySet()
-        .forEach(setup.groups()::of); // Tells the transport where their peers are.
+        // Creating a group's client also tells the transport how to locate the group's peers.
+        .forEach(setup.groups()::of);
     var isStored = current.version() > 0;
     if (isStored) {
       known.placed().complete(Done.done());
@@ -690,7 +781,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent();
   }
 
-  // The replicas.
+  // Events from the local replicas.
 
   private Behavior<Message> onDeletionEnded(DeletionEnded ended) {
     setup.ownDataDir().orElseThrow().deletionEnded(ended.result());

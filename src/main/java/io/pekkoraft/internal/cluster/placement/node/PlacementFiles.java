@@ -16,15 +16,19 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The files that a node keeps beside its journal: the id of its data directory, and the placement
- * table as the node last knew it. Each is a {@link ChecksummedFile}.
+ * Implements {@link PlacementStorage} with two files in a subdirectory of the node's data
+ * directory. One file contains the id of the data directory, and the other contains the last
+ * placement table that the node has adopted. Each is a {@link ChecksummedFile}.
  */
 public final class PlacementFiles implements PlacementStorage {
   private static final String DATA_DIR_ID_FILE = "data-dir-id";
   private static final String PLACEMENT_FILE = "placement";
   private static final String CHECK_DISK = ". Check the disk and the permissions.";
 
-  /** Ignores unknown fields, because a newer version of the library may have added some. */
+  /**
+   * The JSON mapper for the saved placement. It ignores unknown fields, because a newer release of
+   * the library may have added fields.
+   */
   private static final ObjectMapper JSON =
       new ObjectMapper()
           .registerModule(new Jdk8Module())
@@ -37,10 +41,12 @@ public final class PlacementFiles implements PlacementStorage {
   }
 
   /**
-   * @param directory a subdirectory of the data directory; created if it does not exist
-   * @throws IllegalStateException when the data directory has an unsupported format, or was written
-   *     without a cluster
-   * @throws UncheckedIOException when the directory can't be created
+   * Opens the placement files in the given directory.
+   *
+   * @param directory a subdirectory of the data directory. It is created if it does not exist
+   * @throws IllegalStateException if the data directory has an unsupported format, or was written
+   *     by an application that ran without a cluster
+   * @throws UncheckedIOException if the directory cannot be created
    */
   public static PlacementFiles in(String directory) {
     try {
@@ -54,11 +60,11 @@ public final class PlacementFiles implements PlacementStorage {
   }
 
   /**
-   * The id of this data directory. If the directory has no id yet, this method creates and saves
-   * one.
+   * Returns the id of this data directory. If the directory has no id yet, this method creates and
+   * saves a random id.
    *
-   * @throws UncheckedIOException when the file can't be read or written
-   * @throws IllegalStateException when the file is damaged
+   * @throws UncheckedIOException if the file cannot be read or written
+   * @throws IllegalStateException if the file is corrupt
    */
   @Override
   public String id() {
@@ -69,17 +75,20 @@ public final class PlacementFiles implements PlacementStorage {
     return read(file).orElseThrow();
   }
 
-  /** Gives a directory that a restore writes the id by which the other nodes know it. */
+  /**
+   * Sets the id of this data directory. A restore from a backup uses this method to give each new
+   * directory the id under which the placement table lists it.
+   */
   public void assignId(String id) {
     writeAtomically(directory.resolve(DATA_DIR_ID_FILE), id);
   }
 
   /**
-   * Reads the placement that {@link #save} has written last.
+   * Reads the placement that {@link #save} wrote last.
    *
-   * @return empty when nothing was saved
-   * @throws UncheckedIOException when the file can't be read
-   * @throws IllegalStateException when the file is damaged
+   * @return the saved placement, or empty if nothing has been saved
+   * @throws UncheckedIOException if the file cannot be read
+   * @throws IllegalStateException if the file is corrupt
    */
   @Override
   public Optional<Saved> saved() {
@@ -97,9 +106,10 @@ public final class PlacementFiles implements PlacementStorage {
   }
 
   /**
-   * Replaces the saved placement, after raising the data directory to the table's format version.
+   * Replaces the saved placement. The format version recorded in the data directory is first raised
+   * to the table's format version.
    *
-   * @throws UncheckedIOException when the file can't be written
+   * @throws UncheckedIOException if the file cannot be written
    */
   @Override
   public void save(Saved next) {
@@ -138,7 +148,10 @@ public final class PlacementFiles implements PlacementStorage {
     }
   }
 
-  /** Whether a placement table is saved in a directory. Creates nothing. */
+  /**
+   * Returns true if the given directory contains a saved placement table. The check creates no
+   * files or directories.
+   */
   public static boolean hasTable(String directory) {
     return Files.exists(Path.of(directory, PLACEMENT_FILE));
   }

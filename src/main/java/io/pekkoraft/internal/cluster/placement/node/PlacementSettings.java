@@ -6,13 +6,20 @@ import java.time.Duration;
 import org.apache.pekko.actor.Address;
 
 /**
- * The settings of a node's data directory, and of the placement of replicas. {@code reference.conf}
- * describes each of them under {@code pekko-raft.placement}.
+ * The settings that describe this node to the placement, and that control when replicas are
+ * re-created. {@code reference.conf} documents each of them under {@code pekko-raft.placement}.
+ *
+ * @param nodeName the name by which operators identify this node
+ * @param zone the zone of this node, or an empty string if no zone is configured
+ * @param capacity how many replicas this node should hold, relative to the other nodes
+ * @param lostAfter how long a data directory may be unreachable before its replicas are re-created
+ *     on other nodes
  */
 public record PlacementSettings(String nodeName, String zone, int capacity, Duration lostAfter) {
   /**
-   * The number of replicas that move to or from a node at the same time. More would not end sooner,
-   * because a node receives one copy at a time, at {@code copy-rate}.
+   * The maximum number of replicas that move to or from one node at the same time. A higher limit
+   * would not finish the moves sooner, because a node receives only one replica copy at a time, at
+   * the configured {@code copy-rate}.
    */
   public static final int MOVES_PER_NODE = 2;
 
@@ -41,8 +48,11 @@ public record PlacementSettings(String nodeName, String zone, int capacity, Dura
   }
 
   /**
-   * @param raft the section {@code pekko-raft}
-   * @param node the address of the node, which is its name if none is configured
+   * Reads the settings from the configuration.
+   *
+   * @param raft the configuration section {@code pekko-raft}
+   * @param node the address of this node. Its host and port are used as the node name if no name is
+   *     configured
    * @throws IllegalArgumentException if a value is out of range; the message names the setting
    */
   public static PlacementSettings create(Config raft, Address node) {
@@ -55,7 +65,10 @@ public record PlacementSettings(String nodeName, String zone, int capacity, Dura
         config.getDuration("lost-after"));
   }
 
-  /** The directory of the {@link PlacementFiles}, by the section {@code pekko-raft}. */
+  /**
+   * Returns the path of the directory that contains the {@link PlacementFiles}, given the
+   * configuration section {@code pekko-raft}.
+   */
   public static String directoryOf(Config raft) {
     return directoryIn(raft.getString("data-dir"));
   }

@@ -7,15 +7,19 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a data directory keeps beside its journal. Each method blocks, and throws an {@code
- * UncheckedIOException} if the disk fails.
+ * The durable placement state of a data directory: the directory's id, and the last placement table
+ * that the node has adopted. With this state, a restarted node can start its replicas before any
+ * Raft group is available. {@link PlacementFiles} is the implementation on disk.
+ *
+ * <p>Each method blocks, and throws an {@code UncheckedIOException} if the disk fails.
  */
 public interface PlacementStorage {
   /**
-   * The placement as the node last knew it.
+   * The placement state that a node saves.
    *
-   * @param removed the peers that no longer belong on this data directory, but whose data may still
-   *     exist. Each name consists of the group and the directory's number, such as {@code
+   * @param table the last placement table that the node has adopted
+   * @param removed the peers that no longer belong in this data directory, but whose data may still
+   *     exist. Each entry consists of the group name and the directory's number, such as {@code
    *     events-0/3}
    */
   record Saved(PlacementTable table, SortedSet<String> removed) {
@@ -24,7 +28,7 @@ public interface PlacementStorage {
     }
   }
 
-  /** The permanent id of the data directory. */
+  /** Returns the permanent id of the data directory. */
   String id();
 
   Optional<Saved> saved();

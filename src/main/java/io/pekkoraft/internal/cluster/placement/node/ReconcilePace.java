@@ -1,14 +1,19 @@
 package io.pekkoraft.internal.cluster.placement.node;
 
 /**
- * Decides which ticks of the {@link PlacementActor} do their work. In a healthy cluster, each tick
- * would compute the same results from the same inputs, four times a second. So when the inputs have
- * not changed for 40 ticks, only every fourth tick works, until they change again. Not thread-safe.
+ * Decides on which ticks the {@link PlacementActor} reconciles, to reduce the CPU usage of an idle
+ * node. In a healthy cluster, each tick would compute the same results from the same inputs, four
+ * times a second. Once the inputs have not changed for 40 ticks, the actor therefore reconciles
+ * only on every fourth tick, until the inputs change again. Not thread-safe.
  *
- * @param <I> the inputs, which are compared with {@code equals}
+ * @param <I> the type of the inputs, which are compared with {@code equals}
  */
 final class ReconcilePace<I> {
-  /** Longer than the waits that follow a change, such as that before a node counts as departed. */
+  /**
+   * The number of ticks without a change after which the actor starts to skip ticks. This period is
+   * longer than the timeouts that follow a change, such as the time until a node that has left the
+   * cluster counts as departed.
+   */
   private static final int TICKS_UNTIL_STEADY = 40;
 
   private static final int STEADY_TICKS_PER_RECONCILIATION = 4;
@@ -17,9 +22,10 @@ final class ReconcilePace<I> {
   private long unchangedTicks;
 
   /**
-   * Records a tick, and returns whether it has to do its work.
+   * Records a tick, and returns true if the actor should reconcile on this tick.
    *
-   * @param isWaiting whether the actor waits for something that the inputs may not show
+   * @param isWaiting true if the actor is waiting for something that the inputs may not reflect. No
+   *     tick is skipped in that case
    */
   boolean isDue(I inputs, boolean isWaiting) {
     unchangedTicks = isWaiting || !inputs.equals(lastInputs) ? 0 : unchangedTicks + 1;

@@ -27,14 +27,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps outdated replicas from running after the recovery of a lost quorum. Such a recovery
- * continues a group from one surviving replica under a new group id, as a new {@link
- * RecoveryGeneration}.
+ * Prepares this node's replicas after a loss-of-quorum recovery, and keeps outdated replicas from
+ * running. {@link OwnDataDir} consults this class before it starts peers. Not thread-safe.
  *
- * <p>The data directory with that replica {@linkplain ReplicaRebuild rebuilds} it. The others
- * delete theirs, but only when the new group has a leader. The group id in the journal shows
- * whether that has happened, so a crash only repeats the step. A machine group is also founded in
- * this way. Not thread-safe.
+ * <p>A recovery continues a group from one surviving replica, the founding member, under a new
+ * group id. The placement table records this as a new {@link RecoveryGeneration}. The node with the
+ * founding member {@linkplain ReplicaRebuild rebuilds} that replica as the only voter of the new
+ * group. All other replicas of the old group are outdated. Their nodes delete them before starting
+ * a new peer of the group, but not until the new group has a leader, because they may be the last
+ * copies of the data.
+ *
+ * <p>The group id in a replica's journal shows whether the replica has been converted already, so
+ * after a crash the step is simply repeated. The same mechanism also bootstraps a new machine group
+ * (a group that runs a state machine of the application) on its first node.
  */
 final class RecoveredGroupCheck {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveredGroupCheck.class);
@@ -60,9 +65,11 @@ final class RecoveredGroupCheck {
   }
 
   /**
-   * Stops the outdated replicas, and takes the next step for those that should run.
+   * Stops the replicas that are not yet known to belong to their group's current recovery
+   * generation, and starts to rebuild or delete those among them that should run on this node. The
+   * work is asynchronous, so call this method repeatedly.
    *
-   * @param startable the groups that should have a running replica on this data directory
+   * @param startable the groups that should have a running replica in this data directory
    * @return the groups whose replicas must not start yet
    */
   Set<String> advance(PlacementTable table, int dataDir, Set<String> startable, long nowNanos) {
@@ -128,12 +135,15 @@ final class RecoveredGroupCheck {
   }
 
   /**
-   * Whether the target of a move may erase a journal that does not belong to the current group, and
-   * start, although that group has no leader. If the group has lost its quorum, the next recovery
-   * needs the status of this peer, so waiting for a leader would block that recovery forever.
+   * Returns true if the target of a replica move may erase a journal that does not belong to the
+   * current group, and then start, although that group has no leader. If the group has lost its
+   * quorum, the next recovery needs the status of this peer, so waiting for a leader would block
+   * that recovery forever.
    *
-   * <p>A peer that has not joined a group has no data, even if an earlier start has stored its
-   * identity. An outdated replica is no longer needed once the current group has completed a move.
+   * <p>Erasing is safe in two cases. A peer that has never joined a group has no data, even if an
+   * earlier start has stored its identity. An outdated replica is no longer needed once the current
+   * group has completed a move, which the table records by setting the founding member's number to
+   * 0.
    */
   static boolean mayEraseWithoutLeader(
       Optional<PeerIdentity> identity, RecoveryGeneration generation) {
@@ -141,8 +151,10 @@ final class RecoveredGroupCheck {
   }
 
   /**
-   * A new group first erases a replica that a deleted group of its name has left. The next attempt
-   * founds it.
+   * Prepares the journal of a machine group's founding member, and completes with true if the
+   * replica may start. If the group is new, and a deleted group with the same name has left a
+   * replica behind, this attempt only erases that replica and completes with false. The next
+   * attempt then bootstraps the group.
    */
   private CompletionStage<Boolean> foundMachineGroup(
       String group, PeerId peer, GroupId id, boolean isNew) {
@@ -170,10 +182,12 @@ final class RecoveredGroupCheck {
   }
 
   /**
-   * An outdated replica is kept until the new group has a leader, because it may be the last copy
-   * of the data.
+   * Erases an outdated replica if it is no longer needed, and completes with true if it was erased.
+   * The replica is kept until the new group has a leader, because it may be the last copy of the
+   * data.
    *
-   * @param atOnce whether to erase without waiting for a leader: see {@link #mayEraseWithoutLeader}
+   * @param atOnce true to erase the replica without waiting for a leader (see {@link
+   *     #mayEraseWithoutLeader})
    */
   private CompletionStage<Boolean> eraseIfExpendable(
       String group, PeerId peer, GroupId id, boolean atOnce) {

@@ -34,19 +34,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns a stopped replica into the only voter of a new group. The group begins with a snapshot of
- * everything that the replica has, and with an empty log, so further replicas get that snapshot.
- * The rebuild takes effect with one write to the journal, and can be repeated until then.
+ * Converts a stopped replica into the only voter of a new Raft group. {@link RecoveredGroupCheck}
+ * uses it after a loss-of-quorum recovery, for the surviving replica from which the group
+ * continues.
+ *
+ * <p>The new group starts with a snapshot of all data in the replica and with an empty log, so
+ * replicas that are added later receive that snapshot. The rebuild takes effect with a single write
+ * to the journal. If it is interrupted before that write, it can be repeated.
  */
 record ReplicaRebuild(
     ActorSystem<?> system, String group, PeerId peer, PeerSettings settings, GroupId newGroup) {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRebuild.class);
 
   /**
-   * Writes the snapshot, and returns the event that puts it into effect. Blocks.
+   * Writes the snapshot, and returns the journal event that puts the rebuild into effect once the
+   * caller has written it. This method blocks.
    *
-   * @param table the state of the placement group
-   * @param machine creates the state machine of any other group
+   * @param table the placement table, which becomes the snapshot's state if the rebuilt group is
+   *     the placement group
+   * @param machine creates the state machine if the rebuilt group is any other group
    */
   Compacted prepare(
       Recovered journal, PlacementTable table, Supplier<MovableStateMachine<?>> machine) {
@@ -72,7 +78,11 @@ record ReplicaRebuild(
     return write(journal, snapshots, machine, machine.reassignTo(newGroup));
   }
 
-  /** Includes the entries after the commit index, because a lost leader may have committed them. */
+  /**
+   * Applies the replica's whole log to the state machine. This includes the entries after the
+   * replica's commit index, because a lost leader may have committed them. If the replica's
+   * checkpoint cannot be loaded, the method logs a warning and applies nothing.
+   */
   private void applyWholeLog(
       Recovered journal, SnapshotStorage snapshots, StateMachine<?> machine) {
     var applier = new Applier<>(machine, new PekkoCommandCodec(SerializationExtension.get(system)));
@@ -117,7 +127,8 @@ record ReplicaRebuild(
         .fromSnapshot(peer, snapshots, position, NewGroup.contentOf(system, machine, state));
   }
 
-  @SuppressWarnings("unchecked") // The format only gets states of its own state machine.
+  // The cast is safe, because the format is used only with states of its own state machine.
+  @SuppressWarnings("unchecked")
   private SnapshotFormat<Object> formatOf(StateMachine<?> machine) {
     return (SnapshotFormat<Object>) machine.snapshotFormat(SerializationExtension.get(system));
   }

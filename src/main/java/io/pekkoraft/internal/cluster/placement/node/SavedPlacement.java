@@ -10,9 +10,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The placement table that a data directory has saved, and the peers that were moved away from the
- * directory but whose data may still exist. Both are saved together, so that no peer's data is
- * forgotten after a crash. Not thread-safe.
+ * Holds the placement table that this node has saved in its data directory, together with the list
+ * of <em>removed peers</em>. A removed peer is a peer that an earlier table assigned to this
+ * directory, that the current table does not, and whose data may still exist. {@link OwnDataDir}
+ * deletes that data later.
+ *
+ * <p>The table and the list are saved in one atomic write, so that a crash cannot make the node
+ * forget data that it still has to delete. Not thread-safe.
  */
 final class SavedPlacement {
   private final PlacementStorage files;
@@ -23,7 +27,8 @@ final class SavedPlacement {
    * A peer that was moved away from this data directory. {@link #toString} returns the name under
    * which {@link Saved#removed} lists the peer.
    *
-   * @param dataDir the number that this directory had in the table when it had the peer
+   * @param dataDir the number that this directory had in the placement table when the peer was
+   *     assigned to it
    */
   record RemovedPeer(String group, int dataDir) {
     private static RemovedPeer parse(String name) {
@@ -39,10 +44,10 @@ final class SavedPlacement {
   }
 
   /**
-   * Reads the files of a data directory.
+   * Loads the id and the saved placement of a data directory.
    *
-   * @throws java.io.UncheckedIOException when a file can't be read
-   * @throws IllegalStateException when a file is damaged
+   * @throws java.io.UncheckedIOException if a file cannot be read
+   * @throws IllegalStateException if a file is corrupt
    */
   SavedPlacement(PlacementStorage files) {
     this.files = files;
@@ -50,7 +55,7 @@ final class SavedPlacement {
     this.saved = files.saved();
   }
 
-  /** The permanent id of the data directory. */
+  /** Returns the permanent id of the data directory. */
   String dataDirId() {
     return dataDirId;
   }
@@ -63,7 +68,10 @@ final class SavedPlacement {
     return removedNames().stream().map(RemovedPeer::parse).toList();
   }
 
-  /** The groups that have a peer on this data directory, or whose peer is not deleted yet. */
+  /**
+   * Returns the names of the groups that may have data in this directory, either because the saved
+   * table assigns a peer to the directory, or because a removed peer has not been deleted yet.
+   */
   List<String> groupsWithData() {
     var names = removedNames();
     table().map(this::peersIn).ifPresent(names::addAll);
@@ -75,14 +83,16 @@ final class SavedPlacement {
   }
 
   /**
-   * Saves a table. A peer that the table adds to this data directory may start only after the table
-   * is saved.
+   * Saves a table, and adds the peers that it no longer assigns to this data directory to the
+   * removed peers. A peer that the table adds to this directory may start only after the table has
+   * been saved.
    *
-   * @throws java.io.UncheckedIOException when the table can't be written
+   * @throws java.io.UncheckedIOException if the table cannot be written
    */
   void save(PlacementTable next) {
     var removed = removedNames();
-    // No group could confirm the removal of a peer of a first table that has been replaced.
+    // If the table id changes, an uncommitted first table is being replaced. Do not list its peers
+    // as removed, because no group could ever confirm their removal.
     table()
         .filter(before -> before.id().equals(next.id()))
         .ifPresent(before -> removed.addAll(peersIn(before)));
@@ -91,9 +101,9 @@ final class SavedPlacement {
   }
 
   /**
-   * Records that the data of a removed peer is deleted.
+   * Records that the data of a removed peer has been deleted.
    *
-   * @throws java.io.UncheckedIOException when the change can't be written
+   * @throws java.io.UncheckedIOException if the change cannot be written
    */
   void recordDeleted(RemovedPeer peer) {
     var remaining = removedNames();
@@ -106,7 +116,10 @@ final class SavedPlacement {
     saved = Optional.of(next);
   }
 
-  /** The names of the peers on this data directory, as in {@link Saved}. */
+  /**
+   * Returns the names of the peers that the given table assigns to this data directory, in the
+   * format of {@link Saved#removed}.
+   */
   private Set<String> peersIn(PlacementTable table) {
     return table.dataDirNumberOf(dataDirId).stream()
         .flatMap(

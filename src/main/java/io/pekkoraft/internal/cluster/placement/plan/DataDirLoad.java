@@ -6,7 +6,12 @@ import java.util.Collection;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** A data directory with the replicas that it has after the planned moves. */
+/**
+ * The mutable bookkeeping of {@link MovePlanner} for one data directory, that is, for the storage
+ * of one node. It records which replicas the directory will have once the moves in progress and the
+ * newly planned moves have completed. The planner compares these loads to choose the source and the
+ * target of the next move.
+ */
 final class DataDirLoad {
   final int number;
   final DataDir dataDir;
@@ -14,8 +19,9 @@ final class DataDirLoad {
   final SortedSet<String> groups = new TreeSet<>();
 
   /**
-   * The number of replicas. The replica of {@link PlacementTable#GROUP} does not count, because it
-   * needs hardly any resources.
+   * The number of replicas that this data directory will have after the planned moves. A replica of
+   * the placement group ({@link PlacementTable#GROUP}) is not counted, because it needs hardly any
+   * resources.
    */
   int replicas;
 
@@ -32,22 +38,26 @@ final class DataDirLoad {
     return isPresent && dataDir.state() == DataDirState.UP;
   }
 
-  /** Compares how full two data directories are, relative to their capacity. */
+  /**
+   * Compares this data directory with {@code other} by the number of replicas relative to capacity.
+   * Returns a positive number if this directory is fuller.
+   */
   int compareLoad(DataDirLoad other) {
     return Long.compare(
         (long) replicas * other.dataDir.capacity(), (long) other.replicas * dataDir.capacity());
   }
 
   /**
-   * Whether this data directory is fuller now than {@code other} would be with one more replica.
+   * Returns true if this data directory is fuller now, relative to its capacity, than {@code other}
+   * would be with one more replica.
    */
   boolean exceedsLoadAfterAdding(DataDirLoad other) {
     return (long) replicas * other.dataDir.capacity() > (other.replicas + 1L) * dataDir.capacity();
   }
 
   /**
-   * How many of the other data directories are in this directory's zone; 0 if this directory has no
-   * zone.
+   * Returns how many of the given data directories, not counting this directory, are in the same
+   * zone as this directory. Returns 0 if this directory has no zone.
    */
   int countInZone(Collection<DataDirLoad> others) {
     var count = 0;

@@ -3,12 +3,15 @@ package io.pekkoraft.internal.cluster.placement.plan;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
- * The final decision that an incarnation is no longer a member of the Pekko Cluster.
+ * The final decision that one run of a node (a {@link NodeIncarnation}) is no longer a member of
+ * the Pekko Cluster. An eviction is stored in the {@link PlacementTable}, which a Raft group
+ * replicates, so the two sides of a network partition cannot make conflicting decisions.
  *
- * @param number counts the evictions of a placement table, from 1
- * @param timeMillis when it was decided, since the epoch; only for operators
- * @param replacements how many evictions up to this one are {@linkplain Reason#isReplacement
- *     replacements}
+ * @param number the sequence number of this eviction in its placement table, starting at 1
+ * @param timeMillis when the eviction was decided, in milliseconds since 1970. The time is only
+ *     information for operators
+ * @param replacements how many of the evictions so far, including this eviction, are {@linkplain
+ *     Reason#isReplacement replacements} of a whole cluster rather than signs of a failure
  */
 public record Eviction(
     long number,
@@ -16,10 +19,16 @@ public record Eviction(
     Reason reason,
     long timeMillis,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) long replacements) {
-  /** How many evictions a table keeps; it forgets the oldest. */
+  /**
+   * The maximum number of evictions that the placement table keeps. When the limit is exceeded, the
+   * oldest eviction is removed.
+   */
   public static final int MAX_KEPT = 64;
 
-  /** A proposal. The table counts the replacements when it accepts it. */
+  /**
+   * Creates a proposed eviction, with {@code replacements} set to 0. The placement table computes
+   * the real count when it accepts the proposal.
+   */
   public Eviction(long number, NodeIncarnation node, Reason reason, long timeMillis) {
     this(number, node, reason, timeMillis, 0);
   }
@@ -39,14 +48,17 @@ public record Eviction(
     }
 
     /**
-     * Whether the eviction is only a precaution. Each start of all nodes evicts the former members,
-     * in case one of them still runs. That is no sign of a failure.
+     * Returns true if the node was evicted only as a precaution, because a new Pekko Cluster
+     * replaces the node's cluster. Every restart of all nodes evicts the former members in case one
+     * of them is still running, so such an eviction does not indicate a failure.
      */
     public boolean isReplacement() {
       return this == CLUSTER_REPLACED;
     }
 
-    /** Completes the sentence "The node was evicted because". */
+    /**
+     * Returns the reason as a clause that completes the sentence "The node was evicted because".
+     */
     public String description() {
       return description;
     }

@@ -18,16 +18,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plans leadership transfers, so that the data directories lead groups in proportion to their
- * capacity. Leadership may move along a chain of directories, each of which shares a group with the
- * next.
+ * Plans leadership transfers, so that each data directory (the storage of one node) leads a number
+ * of Raft groups that is proportional to its capacity. Elections alone can leave most leaders on a
+ * few nodes, for example after a restart. The placement driver, the actor that moves replicas and
+ * leaders between nodes, creates a new planner each time it plans.
  *
- * <p>The leaders of the event groups are spread as if there were no machine groups. Those of the
- * machine groups then fill the gaps.
+ * <p>Leadership can only be transferred to a directory that has a replica of the group, so the
+ * planner may need a <em>chain</em> of transfers. For example, if A leads too many groups and C too
+ * few, but C has no replica of any group that A leads, then A transfers one group to B, and B
+ * transfers another group to C.
+ *
+ * <p>The leaders of the event groups, which store the journal's data, are balanced first, as if
+ * there were no machine groups. The leaders of the machine groups, which run the application's own
+ * state machines, are then used to even out the remaining differences.
  */
 public final class LeaderPlanner {
   /**
-   * Limits leadership transfers, because each transfer briefly delays the commands of its group.
+   * The maximum number of leadership transfers that the placement driver plans at a time. The
+   * number is limited because each transfer briefly delays the commands of its group.
    */
   public static final int MAX_TRANSFERS_PER_ROUND = 4;
 
@@ -36,27 +44,35 @@ public final class LeaderPlanner {
 
   private final Map<String, Integer> leaders;
 
-  /** The groups whose leadership is not transferred, because a replica is moving. */
+  /**
+   * The groups for which no leadership transfer is planned. These are the groups with a replica
+   * move in progress and, while the machine groups are being balanced, all other groups.
+   */
   private final Set<String> excludedGroups;
 
   /**
-   * The number of groups that each data directory leads; contains only the directories that can
-   * lead.
+   * The number of groups that each data directory leads, by directory number. Contains only the
+   * directories that are eligible to lead.
    */
   private final Map<Integer, Integer> leaderCounts = new TreeMap<>();
 
   public record Transfer(String group, int to) {}
 
   /**
-   * @param readyDataDirs the data directories that have been present for long enough to lead
-   * @param leaders the directory that leads each group; groups without a known leader are omitted
+   * Creates a planner for the current distribution of leaders.
+   *
+   * @param readyDataDirs the numbers of the data directories whose nodes have been reachable for
+   *     long enough to lead groups
+   * @param leaders the number of the directory that leads each group. Groups without a known leader
+   *     are omitted
    */
   public LeaderPlanner(
       PlacementTable table, Set<Integer> readyDataDirs, Map<String, Integer> leaders) {
     this.table = table;
     this.readyDataDirs = readyDataDirs;
     this.leaders = new TreeMap<>(leaders);
-    // The reports may be older or newer than the table.
+    // Ignore the leaders of groups that are not in the table. The leaders come from the nodes'
+    // reports, which may be older or newer than the table.
     this.leaders.keySet().removeIf(group -> !table.groups().containsKey(group));
     this.excludedGroups =
         table.moves().stream().map(Move::group).collect(Collectors.toCollection(HashSet::new));
@@ -69,9 +85,10 @@ public final class LeaderPlanner {
   }
 
   /**
-   * The data directories that should take over if the source of a move leads the move's group, the
-   * one with the fewest leaders first. With any other successor, leadership would soon be
-   * transferred again.
+   * Returns the transfer targets to use if the replica that {@code move} takes away is the leader
+   * of its group. The data directory that leads the fewest groups relative to its capacity comes
+   * first. With any other target, the leadership would soon be transferred again to restore the
+   * balance.
    */
   public List<Integer> successorsFor(Move move) {
     return table.groups().get(move.group()).stream()
@@ -81,8 +98,10 @@ public final class LeaderPlanner {
   }
 
   /**
-   * Whether a planned transfer to this peer should take place. An even distribution is no reason to
-   * move leadership to a peer that lags, or on whose node a leader's actor keeps failing.
+   * Returns true if the given peer is healthy enough to be the target of a planned leadership
+   * transfer. An even distribution does not justify a transfer to a peer that is lagging, has a
+   * full disk or has lost data. Nor does it justify a transfer to a node on which the leader's
+   * actor (an application actor that runs beside the group's leader) keeps failing.
    */
   public static boolean canTakeOver(Explanation peer) {
     return peer.status()
@@ -98,13 +117,16 @@ public final class LeaderPlanner {
   }
 
   /**
-   * Returns the transfers to make next; empty if none would improve the distribution.
+   * Returns the transfers to make next, or an empty list if no transfer would improve the
+   * distribution.
    *
-   * @param max the maximum number of transfers, unless the first chain of transfers is longer
-   * @param refused transfers that did not take place, for example because the leader's actor of
-   *     that group fails on the successor's node. Other groups or successors are chosen instead,
-   *     but no chains: if a node refused the last step of each chain, the earlier steps would move
-   *     leaders back and forth
+   * @param max the maximum number of transfers. The first chain of transfers is returned in full
+   *     even if it is longer
+   * @param refused earlier transfers that were rejected or have failed, for example because the
+   *     application's actor for that group's leader keeps failing on the target node. The planner
+   *     chooses other groups or targets instead. While this set is not empty, it plans no chains,
+   *     because if the last step of every chain were rejected, the earlier steps would move leaders
+   *     back and forth
    */
   public List<Transfer> next(int max, Set<Transfer> refused) {
     var ofEventGroups = new TreeMap<>(leaders);
@@ -135,8 +157,10 @@ public final class LeaderPlanner {
   }
 
   /**
-   * A chain of transfers after which the first data directory leads one group fewer, and the last
-   * directory one group more.
+   * Returns a chain of transfers that improves the balance, or an empty list if there is no such
+   * chain. The most loaded data directories are tried first as the start of the chain. After the
+   * transfers, the first directory of the chain leads one group fewer, and the last directory leads
+   * one group more.
    */
   private List<Transfer> nextChain(Set<Transfer> refused) {
     return dataDirsByLoadDescending()
@@ -156,8 +180,9 @@ public final class LeaderPlanner {
   }
 
   /**
-   * The shortest chain of transfers to a data directory whose load, with one more leader, is still
-   * below the current load of {@code from}.
+   * Searches breadth-first for the shortest chain of transfers from {@code from} to a data
+   * directory whose load, with one more leader, would still be below the current load of {@code
+   * from}. Returns empty if there is no such chain.
    */
   private Optional<List<Transfer>> chainFrom(int from, Set<Transfer> refused) {
     var reachedBy = new HashMap<Integer, Transfer>();
@@ -177,8 +202,9 @@ public final class LeaderPlanner {
   }
 
   /**
-   * The data directories to which {@code dataDirs} can transfer leadership, except those reached
-   * before.
+   * Performs one step of the breadth-first search. Returns the data directories that the search has
+   * not reached yet and to which any of {@code dataDirs} can transfer a leadership, and records
+   * those transfers in {@code reachedBy}.
    */
   private Set<Integer> nextFrontier(
       int from, Set<Integer> dataDirs, Map<Integer, Transfer> reachedBy, Set<Transfer> refused) {

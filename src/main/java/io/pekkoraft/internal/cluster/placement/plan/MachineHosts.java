@@ -8,34 +8,45 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The machines that the application has initialized on the present data directories. Only such a
- * directory, a <em>host</em> of the machine, can run a replica of its group. Immutable.
+ * Records which of the application's state machines ("machines") are initialized on which nodes.
+ * The application initializes a machine by calling {@code ClusterRaft.init}, and the data directory
+ * of that node is then a <em>host</em> of the machine. Only a host can run a replica of the
+ * machine's Raft group, so {@link MachinePlanner} places replicas only on hosts. Immutable.
  *
- * @param byDataDir the report of each present data directory, by its number
+ * @param byDataDir the report of each data directory that is currently present (its node is
+ *     reachable and reporting), by directory number
  */
 public record MachineHosts(Map<Integer, Report> byDataDir) {
   public static final MachineHosts NONE = new MachineHosts(Map.of());
 
   /**
-   * @param tableVersion the version of the node's placement table
+   * The machines that one node has reported as initialized.
+   *
+   * @param tableVersion the version of the placement table that the node had when it reported
    */
   public record Report(long tableVersion, Set<String> machines) {}
 
-  /** The hosts of a machine. */
+  /**
+   * Returns the numbers of the data directories on whose nodes the given machine is initialized.
+   */
   public Set<Integer> of(String machine) {
     return byDataDir.keySet().stream()
         .filter(dataDir -> byDataDir.get(dataDir).machines().contains(machine))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The machines that any host has. */
+  /** Returns the names of the machines that are initialized on at least one node. */
   SortedSet<String> machines() {
     var all = new TreeSet<String>();
     byDataDir.values().forEach(report -> all.addAll(report.machines()));
     return all;
   }
 
-  /** Without the nodes that have an older table, or whose data directories it no longer has. */
+  /**
+   * Returns a copy with only the reports of nodes that are up to date with {@code table}. A report
+   * is omitted if its node has an older version of the table, or if its data directory is not in
+   * {@code table}.
+   */
   MachineHosts knowing(PlacementTable table) {
     var current = new TreeMap<>(byDataDir);
     current.keySet().retainAll(table.dataDirs().keySet());

@@ -13,18 +13,25 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Founds the machine groups, which run state machines of the application, and plans their moves.
- * These are planned apart from the event store's, so that neither waits for the other.
+ * Bootstraps machine groups and plans the moves of their replicas. A machine group is a Raft group
+ * that runs a state machine of the application (its "machine") on cluster nodes that the library
+ * chooses. Its moves are planned separately from the moves of the event store's groups, so that
+ * neither kind of move waits for the other.
  *
- * <p>A machine group is founded once it has as many {@linkplain MachineHosts hosts} as it needs
- * replicas. It begins as a recovered group does: one founder starts at a {@code NewStart} under an
- * id from the table, and ordinary moves add the other replicas. So its fencing tokens exceed those
- * of any former group of its name, and a leftover replica of such a group is known by its id. The
- * group serves only when it has all its replicas. Until then it has no data, and is simply founded
- * again if one of its nodes fails.
+ * <p>A machine group is bootstrapped as soon as the application has initialized the machine on as
+ * many nodes ({@linkplain MachineHosts hosts}) as the group needs replicas. The group starts in the
+ * same way as a group that was recovered after a loss of quorum. A single founding member starts
+ * under a new group id from the placement table, at a high log index and term that {@code NewStart}
+ * chooses, and ordinary moves then add the other replicas. As a result, the group's fencing tokens
+ * are higher than those of any earlier group with the same name, and a leftover replica of such a
+ * group can be recognized by its group id.
  *
- * @param present the numbers of the data directories that are present
- * @param leaders the number of the directory that leads each group, if the group has a leader
+ * <p>The group serves requests only after it has acquired all its replicas. Until then it is
+ * <em>forming</em> and has no data, so it is simply bootstrapped again if one of its nodes fails.
+ *
+ * @param present the numbers of the data directories whose nodes are reachable and reporting
+ * @param leaders the number of the data directory that leads each group. Groups without a leader
+ *     are omitted
  */
 public record MachinePlanner(
     PlacementTable table, Set<Integer> present, MachineHosts hosts, Map<String, Integer> leaders) {
@@ -34,7 +41,10 @@ public record MachinePlanner(
     return new MachinePlanner(table, present, observation.machines(), observation.leaders());
   }
 
-  /** The next table; equal to {@link #table} if nothing has to change. */
+  /**
+   * Returns the placement table with the next steps for all machine groups applied. The result is
+   * equal to {@link #table} if nothing has to change.
+   */
   PlacementTable next(int movesPerNode) {
     var names = hosts.machines();
     names.addAll(table.machines().keySet());
@@ -49,7 +59,10 @@ public record MachinePlanner(
     return new MachinePlanner(other, present, hosts, leaders);
   }
 
-  /** Whether no replica of a machine group has to move. */
+  /**
+   * Returns true if no machine group is still forming and no further move of a machine group's
+   * replica can be planned.
+   */
   public boolean isBalanced() {
     return !table.machines().containsValue(MachineState.FORMING) && moves(1).isEmpty();
   }
@@ -78,8 +91,12 @@ public record MachinePlanner(
   }
 
   /**
-   * A node gives up its machine when it learns that the group is deleted. So a node with an older
-   * table does not count: it would bring a deleted group back.
+   * Bootstraps the machine group if enough nodes have initialized its machine, and otherwise
+   * returns the table unchanged.
+   *
+   * <p>Nodes with an older version of the table are not counted. A node discards its machine only
+   * when it learns that the group was deleted, so the report of an outdated node could re-create a
+   * deleted group.
    */
   private PlacementTable foundIfPossible(String name) {
     var informed = hosts.knowing(table);
@@ -98,9 +115,11 @@ public record MachinePlanner(
   }
 
   /**
-   * What a machine group waits for; empty if it serves, and no node lacks its machine.
+   * Returns a problem that tells the operator what a machine group is waiting for. Returns empty if
+   * the group is serving and its machine is initialized on all the reachable nodes that need it.
    *
-   * @param name of a group that the table has, or that a node has initialized
+   * @param name the name of a machine group that is in the placement table, or that a node has
+   *     initialized
    */
   public Optional<Problem> problemOf(String name) {
     var lacking = nodesLacking(name);
@@ -113,7 +132,10 @@ public record MachinePlanner(
     return problem.map(it -> it.withGroups(List.of(name)).withNodes(lacking));
   }
 
-  /** The present nodes without the machine that have a replica, or are needed for one. */
+  /**
+   * Returns the names of the reachable nodes that have not initialized the machine, although they
+   * have a replica of its group or are needed to reach the required number of replicas.
+   */
   private List<String> nodesLacking(String name) {
     var needed = new TreeSet<>(table.groups().getOrDefault(name, Collections.emptySortedSet()));
     var storing = PlacementRules.storing(table, present);
@@ -125,7 +147,10 @@ public record MachinePlanner(
     return needed.stream().map(dataDir -> table.dataDirs().get(dataDir).node()).sorted().toList();
   }
 
-  /** The problem of a group that serves, or has served, and whose machine some nodes lack. */
+  /**
+   * Creates the problem to report for a machine group that is serving or has served, but whose
+   * machine the application has not initialized on the given nodes.
+   */
   public static Problem notInitialized(String name, List<String> nodes) {
     var text =
         "The machine group "

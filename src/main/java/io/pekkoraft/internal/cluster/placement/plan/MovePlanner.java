@@ -21,22 +21,35 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Decides on which data directories replicas are created, and which ones are moved or removed.
- * Unless its directory is lost, a replica is moved or added only while all directories of its group
- * are present.
+ * Decides on which data directories the replicas of Raft groups are created, and which replicas are
+ * moved or removed. A data directory is the storage of one node. {@link PlacementRules} and {@link
+ * MachinePlanner} create a new planner for each decision, and add the resulting moves to the {@link
+ * PlacementTable}.
  *
- * <p>If the store has one group, the placement group follows it to the same directories. Otherwise
- * the cluster would depend on two quorums, and could lose the members that have its data.
+ * <p>The planner looks for moves in this order: remove surplus replicas, replace replicas on lost
+ * directories, empty draining directories, add missing replicas, spread each group over the zones,
+ * and balance the load by capacity. A replica is moved or added only while all directories of its
+ * group are <em>present</em>, which means that their nodes are reachable and reporting. The
+ * exception is a replica on a <em>lost</em> directory, which has been unreachable for so long that
+ * its replicas are re-created elsewhere.
+ *
+ * <p>If the event store has only one event group, the placement group (the Raft group that stores
+ * the placement table) <em>follows</em> that group to the same directories. Otherwise the cluster
+ * would depend on two different quorums, and the nodes that hold its data could lose their cluster
+ * membership because other nodes have failed.
  */
 final class MovePlanner {
   /**
-   * The order of the data directories in a group, so that the same table always leads to the same
-   * moves.
+   * Orders the data directories of a group by number, so that the same table always leads to the
+   * same moves.
    */
   private static final Comparator<DataDirLoad> BY_NUMBER =
       Comparator.comparingInt(dataDir -> dataDir.number);
 
-  /** The placement group follows this group, if there is no other. */
+  /**
+   * The name of the first event group. If there is no other event group, the replicas of the
+   * placement group are kept on the same data directories as the replicas of this group.
+   */
   private static final String FIRST_GROUP = PlacementTable.groupName(0);
 
   private final PlacementTable table;
@@ -45,26 +58,40 @@ final class MovePlanner {
 
   private final int movesPerNode;
 
-  /** Whether a data directory can run a replica of a group. */
+  /**
+   * Tests whether the data directory with a given number can run a replica of a given group. A
+   * replica of a machine group can run only where the application has initialized the group's state
+   * machine.
+   */
   private final BiPredicate<String, Integer> canRun;
 
   private final List<Move> movesInProgress;
   private final List<String> groupsToResize;
   private final SortedMap<Integer, DataDirLoad> dataDirs = new TreeMap<>();
 
-  /** The data directories of each group after the planned moves. */
+  /**
+   * The data directories that each group will have once the moves in progress and the planned moves
+   * have completed.
+   */
   private final SortedMap<String, SortedSet<DataDirLoad>> members = new TreeMap<>();
 
-  /** The groups for which no further move is planned, because they already have one. */
+  /**
+   * The groups for which no further move is planned, because they already have a move. A move in
+   * {@link #removals} does not put its group into this set.
+   */
   private final Set<String> excludedGroups = new HashSet<>();
 
   /**
-   * The moves that remove a replica. Such a move waits while it would leave no quorum, so it must
-   * not keep its group from giving up lost replicas.
+   * The moves that remove a replica from a data directory that is not lost, without adding a
+   * replica elsewhere. Such a move waits for as long as it would leave the group without a quorum,
+   * so it must not prevent other moves from taking the group's replicas off lost directories.
    */
   private final Set<Move> removals = new HashSet<>();
 
-  /** Groups without a leader. Their replicas may be moved only away from lost data directories. */
+  /**
+   * The groups that have no leader. A replica of such a group may be moved only if its data
+   * directory is lost.
+   */
   private final Set<String> leaderless = new HashSet<>();
 
   /**
@@ -74,9 +101,9 @@ final class MovePlanner {
   private Map<String, Integer> leaders = Map.of();
 
   /**
-   * Plans the event groups and the placement group.
+   * Creates a planner for the event groups and the placement group. Machine groups are ignored.
    *
-   * @param present the numbers of the data directories that are present
+   * @param present the numbers of the data directories whose nodes are reachable and reporting
    * @param movesPerNode the maximum number of concurrent moves from or to one directory
    */
   MovePlanner(PlacementTable table, Set<Integer> present, int movesPerNode) {
@@ -88,7 +115,10 @@ final class MovePlanner {
         (group, dataDir) -> true);
   }
 
-  /** Plans the machine groups, as if the data directories had no other replicas. */
+  /**
+   * Creates a planner for the machine groups, which run the application's state machines. The
+   * planner ignores the replicas and moves of all other groups.
+   */
   static MovePlanner ofMachineGroups(
       PlacementTable table, Set<Integer> present, int movesPerNode, MachineHosts hosts) {
     return new MovePlanner(
@@ -127,14 +157,15 @@ final class MovePlanner {
   }
 
   /**
-   * Restricts moves to groups that have a leader. The move of a group without a leader might never
-   * end.
+   * Restricts new moves to groups that have a leader, because a move in a group without a leader
+   * might never complete. Returns this planner.
    *
-   * <p>A replica on a lost data directory is moved even without a leader. The reason is that a new
-   * group with a lost founder can't form until a move replaces that founder. Until the group has a
-   * leader, such a move does not count towards {@code movesPerNode}.
+   * <p>A replica on a lost data directory is moved even if its group has no leader, because a new
+   * group that has lost a founding member cannot finish bootstrapping until a move replaces that
+   * member. Until the group has a leader, such a move does not count toward {@code movesPerNode}.
    *
-   * @param leaders the number of the directory that leads each group, if the group has a leader
+   * @param leaders the number of the directory that leads each group. Groups without a leader are
+   *     omitted
    */
   MovePlanner withLeaders(Map<String, Integer> leaders) {
     this.leaders = leaders;
@@ -189,8 +220,9 @@ final class MovePlanner {
   }
 
   /**
-   * Chooses the data directories of a new group. Returns fewer than {@code replicas} if no more can
-   * take one.
+   * Chooses the data directories for the founding members of a new group, and returns their
+   * numbers. Returns fewer than {@code replicas} numbers if too few directories can accept a
+   * replica.
    */
   SortedSet<Integer> foundersOf(String group, int replicas) {
     var founders = new TreeSet<Integer>();
@@ -205,7 +237,10 @@ final class MovePlanner {
     return founders;
   }
 
-  /** The moves to begin in addition to those in the table. */
+  /**
+   * Returns the moves to start now, in addition to the moves that are already in the placement
+   * table.
+   */
   List<Move> next() {
     var moves = new ArrayList<Move>();
     for (var move = nextMove(); move.isPresent(); move = nextMove()) {
@@ -229,13 +264,21 @@ final class MovePlanner {
     return hasOneGroup && group.equals(PlacementTable.GROUP);
   }
 
-  /** Whether a replica of the group on this directory would be apart from the only other group. */
+  /**
+   * Returns true if the store has only one event group, and the given data directory has no replica
+   * of the counterpart of {@code group}. The single event group and the placement group are each
+   * other's counterparts, and should be on the same directories.
+   */
   private boolean isApart(String group, DataDirLoad dataDir) {
     return hasOneGroup
         && !dataDir.groups.contains(follows(group) ? FIRST_GROUP : PlacementTable.GROUP);
   }
 
-  /** Moves a replica of the placement group to a directory of the only other group. */
+  /**
+   * If the store has only one event group, plans a move that takes a replica of the placement group
+   * from a data directory without that event group to a directory with it. Returns empty if no such
+   * move is needed or possible.
+   */
   private Optional<Move> follow() {
     var group = PlacementTable.GROUP;
     if (!follows(group)) {
@@ -255,7 +298,10 @@ final class MovePlanner {
     return groupsToResize.stream().map(plan).flatMap(Optional::stream).findFirst();
   }
 
-  /** How many replicas a group has too many; negative if it has too few. */
+  /**
+   * Returns by how many replicas a group exceeds its required number of replicas. The result is
+   * negative if the group has too few.
+   */
   private int surplus(String group) {
     return table.replicas() == 0 ? 0 : members.get(group).size() - table.replicasOf(group);
   }
@@ -268,7 +314,11 @@ final class MovePlanner {
         : Optional.empty();
   }
 
-  /** Removes the replica that the group needs least: never a present one before an absent one. */
+  /**
+   * If the group has too many replicas, plans the removal of the replica that the group needs
+   * least. A replica on a lost or unreachable data directory is always chosen before a replica on a
+   * reachable directory.
+   */
   private Optional<Move> shrink(String group) {
     if (surplus(group) <= 0) {
       return Optional.empty();
@@ -290,7 +340,10 @@ final class MovePlanner {
     return canBegin ? Optional.of(Move.removing(group, from.number)) : Optional.empty();
   }
 
-  /** Whether a data directory has the maximum number of moves in progress. */
+  /**
+   * Returns true if the moves from or to a data directory, in progress or planned, have reached the
+   * limit {@code movesPerNode}.
+   */
   private boolean isBusy(DataDirLoad dataDir) {
     return dataDir.moves >= movesPerNode;
   }
@@ -302,8 +355,11 @@ final class MovePlanner {
   }
 
   /**
-   * Whether a group has a leader, and no move. A following placement group also waits for the other
-   * group's move, whose copy takes long: their voters then differ only briefly.
+   * Returns true if a group has a leader and has no move in progress or planned.
+   *
+   * <p>If the placement group follows a single event group, it also waits until that event group
+   * has no move. Copying the event group's data takes a long time, so moving the placement group's
+   * replica afterward keeps the period short in which the two groups have different voters.
    */
   private boolean isIdle(String group) {
     return !leaderless.contains(group)
@@ -333,8 +389,9 @@ final class MovePlanner {
   }
 
   /**
-   * Moves followers before leaders. If several data directories drain, a leader then rarely has to
-   * choose a successor that must leave too.
+   * Plans the next move of a replica off the given data directory, or returns empty if no replica
+   * can move now. Followers are moved before leaders, so that when several directories are
+   * draining, a leader rarely has to transfer its leadership to a replica that must also move.
    */
   private Optional<Move> firstMoveAway(DataDirLoad from) {
     return from.groups.stream()
@@ -348,8 +405,9 @@ final class MovePlanner {
   }
 
   /**
-   * The move of a replica to its best target; empty if the group can't move, there is no target, or
-   * the target has reached its limit of moves.
+   * Plans the move of a group's replica from {@code from} to the best target. Returns empty if the
+   * replica may not move now, if there is no target, or if the target has reached its limit of
+   * concurrent moves.
    */
   private Optional<Move> moveAway(String group, DataDirLoad from) {
     return canMove(group, from)
@@ -368,7 +426,11 @@ final class MovePlanner {
         .findFirst();
   }
 
-  /** Moves a replica out of a zone that has other replicas of the group. */
+  /**
+   * Plans the move of a replica out of a zone that has other replicas of the same group. Returns
+   * empty if the replica cannot move now, or if the move would not spread the group better over the
+   * zones.
+   */
   private Optional<Move> moveOutOfZone(String group, DataDirLoad from) {
     var inZone = from.countInZone(members.get(group));
     return inZone > 0 && !isBusy(from)
@@ -379,8 +441,9 @@ final class MovePlanner {
   }
 
   /**
-   * Moves a replica from the fullest data directory to the emptiest one. If that is not possible,
-   * tries the next emptiest targets, and then the next fullest sources.
+   * Plans the move of a replica from the fullest data directory to the emptiest directory. If that
+   * is not possible, tries the next emptiest targets, and then the next fullest sources. Returns
+   * empty if no possible move would improve the balance.
    */
   private Optional<Move> balance() {
     var byLoad =
@@ -405,8 +468,9 @@ final class MovePlanner {
   }
 
   /**
-   * A group that can move from {@code from} to {@code to}. Groups that {@code from} does not lead
-   * are preferred, because their moves need no leadership transfer.
+   * Chooses a group whose replica can move from {@code from} to {@code to}, or returns empty if
+   * there is no such group. Groups that {@code from} does not lead are preferred, because their
+   * moves need no leadership transfer.
    */
   private Optional<String> groupToMove(DataDirLoad from, DataDirLoad to) {
     return from.groups.stream()
@@ -420,8 +484,9 @@ final class MovePlanner {
   }
 
   /**
-   * The best data directory for one more replica of a group whose remaining replicas are on {@code
-   * others}.
+   * Returns the best data directory for one more replica of a group whose remaining replicas are on
+   * {@code others}, or empty if no directory can accept the replica. Spreading the group over the
+   * zones takes priority over balancing the load.
    */
   private Optional<DataDirLoad> bestTarget(String group, Collection<DataDirLoad> others) {
     return dataDirs.values().stream()
@@ -442,9 +507,10 @@ final class MovePlanner {
   }
 
   /**
-   * A different order of the data directories for each group, by Fibonacci hashing. With a single
-   * order, the same few directories would share all of their groups. If one of these directories
-   * failed, the others would have to take over all of its leaders.
+   * Returns a number that ranks otherwise equal data directories in a different order for each
+   * group, using Fibonacci hashing. With the same order for all groups, the same few directories
+   * would share all of their groups. If one of these directories failed, the rest of them would
+   * have to take over all of its leaders.
    */
   private static int tieBreaker(String group, int dataDir) {
     return (group.hashCode() + dataDir) * 0x9E3779B9 >>> 8;

@@ -5,9 +5,12 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 
 /**
- * One run of a node, from the start of its actor system to its end: Pekko's {@code UniqueAddress}.
+ * Identifies one run of a node, from the start of its actor system until its termination. A node
+ * that restarts at the same address is a new incarnation. This record corresponds to Pekko's {@code
+ * UniqueAddress}.
  *
- * @param uid the node's uid in Pekko Cluster, a random number. The transport has another uid
+ * @param uid the random number that identifies this run in Pekko Cluster. It is not the uid that
+ *     the library's own transport uses for the node
  */
 public record NodeIncarnation(String address, long uid) implements Comparable<NodeIncarnation> {
   private static final Comparator<NodeIncarnation> ORDER =

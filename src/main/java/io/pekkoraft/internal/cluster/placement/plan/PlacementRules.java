@@ -15,12 +15,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Computes the next placement table from the observed state of the cluster: which data directories
- * the table contains, and which replicas are to be moved. A data directory is <em>present</em>
- * while its node is reachable, has opened the directory and has reported recently. Otherwise the
- * directory is <em>away</em>.
+ * Computes the next version of the {@link PlacementTable} from the observed state of the cluster.
+ * The rules decide which data directories (the storage of one node each) the table contains, and
+ * which replicas of Raft groups have to move. They have no side effects: the placement driver, an
+ * actor on the leader of the group that stores the table, calls {@link #next} periodically, stores
+ * the result and carries out the moves.
  *
- * @param lostAfter how long a directory may be away before its replicas are recreated on other
+ * <p>A data directory is <em>present</em> while its node is reachable, has opened the directory and
+ * has reported recently. Otherwise the directory is <em>away</em>. For example, when a node
+ * crashes, its directory is away, but its replicas stay assigned to it, because the node may just
+ * be restarting. After {@code lostAfter}, the directory is marked as <em>lost</em>, and moves are
+ * planned that re-create its replicas on other nodes.
+ *
+ * @param lostAfter how long a directory may be away before its replicas are re-created on other
  *     directories
  * @param movesPerNode the maximum number of concurrent moves from or to one directory
  */
@@ -31,13 +38,16 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   /**
    * The state of the cluster, as the placement driver observes it.
    *
-   * @param dataDirs the data directories that are present
-   * @param away for how long each directory that is not present has been away, by the data
-   *     directory's number
-   * @param departed the directories that are lost or whose nodes have left the cluster, and the
-   *     drained directories whose nodes have restarted
-   * @param leaders the number of the directory that leads each group, if the group has a leader
-   * @param machines what the application has initialized on the present directories
+   * @param dataDirs the data directories that are present, which means that their nodes are
+   *     reachable and reporting
+   * @param away how long each directory that is not present has been away, by directory number
+   * @param departed the numbers of the directories that can be removed from the table once they are
+   *     drained. These are the directories that are lost or whose nodes have left the cluster, and
+   *     the drained directories whose nodes have restarted
+   * @param leaders the number of the directory that leads each group. Groups without a leader are
+   *     omitted
+   * @param machines the state machines that the application has initialized on the nodes of the
+   *     present directories
    */
   public record Observation(
       Collection<DataDir> dataDirs,
@@ -46,7 +56,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       Map<String, Integer> leaders,
       MachineHosts machines) {
 
-    /** Without machines. */
+    /**
+     * Creates an observation of a cluster in which the application has not initialized any state
+     * machines.
+     */
     public Observation(
         Collection<DataDir> dataDirs,
         Map<Integer, Duration> away,
@@ -57,10 +70,12 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * The first table, for the first data directories of a cluster.
+   * Creates the first placement table of a new cluster, and distributes the placement group and the
+   * event groups over the given data directories.
    *
-   * @param dataDirs at least {@code replicas} directories
-   * @param groups the number of event groups
+   * @param dataDirs the initial data directories, of which there must be at least {@code replicas}
+   * @param groups the number of event groups, which are the Raft groups that store the journal's
+   *     data
    * @param replicas the number of replicas of each group
    */
   public static PlacementTable firstTable(
@@ -80,10 +95,12 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Sets the number of replicas that each group should have. Moves then add or remove replicas.
+   * Returns a table with a new value for the number of replicas that each group should have. The
+   * replicas are added or removed later, by moves.
    *
-   * @param present the numbers of the data directories that are present
-   * @throws IllegalArgumentException if the number is out of range, or the groups can't reach it
+   * @param present the numbers of the data directories whose nodes are reachable and reporting
+   * @throws IllegalArgumentException if the number is out of range, if too few data directories are
+   *     available for that many replicas, or if a group has no reachable quorum
    */
   public static PlacementTable withReplicas(
       PlacementTable table, int replicas, Set<Integer> present) {
@@ -128,11 +145,12 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * The next table; equal to {@code table} if nothing has to change. The caller increases the
-   * version.
+   * Returns the next placement table, which is equal to {@code table} if nothing has to change.
+   * This method does not increment the version, so the caller must do that.
    */
   public PlacementTable next(PlacementTable table, Observation observation) {
-    // A data directory that was given up is present until its node has learned that.
+    // Ignore the data directories that a loss-of-quorum recovery has abandoned. The node of such a
+    // directory keeps reporting it as present until the node learns of the recovery.
     var usable =
         observation.dataDirs().stream()
             .filter(dataDir -> !table.isAbandoned(dataDir.id()))
@@ -151,7 +169,11 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
             new MovePlanner(next, present, movesPerNode).withLeaders(observation.leaders()).next());
   }
 
-  /** Adds a machine group that a restore founds on all its replicas at once. */
+  /**
+   * Returns a table with an additional machine group that is being restored from a backup. Unlike a
+   * new machine group, which starts with one member, a restored group is bootstrapped on all its
+   * replicas at once and is immediately marked as serving.
+   */
   public static PlacementTable withRestoredMachine(PlacementTable table, String name) {
     var reports = new TreeMap<Integer, MachineHosts.Report>();
     table
@@ -165,8 +187,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * The numbers of the given data directories. Data directories that are not in the table are
-   * omitted.
+   * Returns the numbers that the placement table has assigned to the given data directories.
+   * Directories that are not in the table are omitted.
    */
   public static Set<Integer> dataDirNumbers(PlacementTable table, Collection<DataDir> present) {
     return present.stream()
@@ -174,14 +196,21 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
         .collect(Collectors.toSet());
   }
 
-  /** Those of the present data directories that may have replicas. */
+  /**
+   * Returns the numbers in {@code present} whose data directories may hold replicas, that is, are
+   * neither draining nor lost.
+   */
   static Set<Integer> storing(PlacementTable table, Set<Integer> present) {
     return present.stream()
         .filter(number -> table.dataDirs().get(number).state() == DataDirState.UP)
         .collect(Collectors.toSet());
   }
 
-  /** Why a data directory that is up has no replica, as sentences; empty for any other. */
+  /**
+   * Returns an explanation for operators, in full sentences, of why a data directory has no
+   * replica. Returns empty if the directory is not up, is not present, or has a replica of any
+   * group other than the placement group.
+   */
   public static Optional<String> whyNoReplica(
       PlacementTable table, int dataDir, Set<Integer> present) {
     var up =
@@ -214,11 +243,14 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Whether no replica has to be moved.
+   * Returns true if the placement of replicas has settled: no move is in progress, all groups have
+   * the required number of replicas on data directories that are up and present, and no replica of
+   * an event group or of the placement group has to move.
    *
-   * @param presentIds the ids of the data directories that are present, even if they are not in the
-   *     table yet
-   * @param leaders the number of the directory that leads each group, if the group has a leader
+   * @param presentIds the ids of the data directories whose nodes are reachable and reporting,
+   *     including directories that are not in the table yet
+   * @param leaders the number of the directory that leads each group. Groups without a leader are
+   *     omitted
    */
   public static boolean isBalanced(
       PlacementTable table, Set<String> presentIds, Map<String, Integer> leaders) {
@@ -239,10 +271,11 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Whether no leadership transfer would spread the leaders of the event groups more evenly.
+   * Returns true if no leadership transfer would spread the leaders more evenly over the data
+   * directories. The leader of the placement group is ignored.
    *
-   * @param leaders the number of the data directory that leads each group, if the group has a
-   *     leader
+   * @param leaders the number of the data directory that leads each group. Groups without a leader
+   *     are omitted
    */
   public static boolean areLeadersBalanced(PlacementTable table, Map<String, Integer> leaders) {
     var eventGroupLeaders = new HashMap<>(leaders);
@@ -253,14 +286,18 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
         .isEmpty();
   }
 
-  /** The data directories in the order in which new ones get their numbers. */
+  /**
+   * Sorts data directories by node name, which is the order in which new directories are assigned
+   * their numbers.
+   */
   private static List<DataDir> byName(Collection<DataDir> dataDirs) {
     return dataDirs.stream().sorted(Comparator.comparing(DataDir::node)).toList();
   }
 
   /**
-   * Adds new data directories. A lost directory that has returned can be used again, unless it was
-   * draining.
+   * Adds the present data directories that are not in the table yet, and updates the entries of the
+   * known directories. A lost directory that has returned can hold replicas again, unless it was
+   * draining when it was lost, in which case it continues to drain.
    */
   private static PlacementTable withPresentDataDirs(
       PlacementTable table, Collection<DataDir> dataDirs) {
@@ -288,8 +325,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Marks a data directory as lost when it has been away for {@code lostAfter} or has a
-   * replacement, but only while a majority of the directories is present.
+   * Marks a data directory as lost if it has been away for {@code lostAfter}, or if its node has
+   * returned with an empty directory. No directory is marked unless a majority of the directories
+   * is present, so that a wide outage does not cause directories to be declared lost.
    */
   private PlacementTable withLostDataDirs(PlacementTable table, Map<Integer, Duration> away) {
     if (!isMajorityPresent(table, away.keySet())) {
@@ -307,19 +345,25 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Whether the node of an absent data directory has returned with an empty one. A directory with
-   * replicas is no replacement: nodes that are named after their addresses may swap names.
+   * Returns true if the node of an absent data directory has returned with a different, empty
+   * directory, for example after its disk was replaced. A directory that has replicas does not
+   * count as a replacement, because nodes that are named after their addresses may swap names.
    */
   private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
-    // The time stays at zero while any node reaches the directory.
+    // Require an away time above zero. The time stays at zero while any node can still reach the
+    // directory, and in that case the directory has not been replaced.
     return !away.get(absent).isZero()
         && table.dataDirs().containsKey(absent)
         && withSameNode(table, absent)
             .anyMatch(other -> !away.containsKey(other) && !hasVoters(table, other));
   }
 
-  /** Whether a data directory has voters, and no lost directory of the same node still has any. */
+  /**
+   * Returns true if the data directory with the given id has received its replicas. That is the
+   * case if the directory holds a voter of at least one group, and no lost directory of the same
+   * node still holds a voter.
+   */
   public static boolean isFilled(PlacementTable table, String dataDirId) {
     return table
         .dataDirNumberOf(dataDirId)
@@ -345,9 +389,13 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Whether more than half of the data directories that are not lost are present, or of those with
-   * replicas. Otherwise three finished jobs beside three storing nodes would look like an outage
-   * for good, and no failed node would be replaced.
+   * Returns true if a majority of the data directories is present. It is enough that either more
+   * than half of all directories that are not lost are present, or more than half of those among
+   * them that have replicas.
+   *
+   * <p>The second condition covers nodes that joined only briefly and left a directory without
+   * replicas in the table. Without it, three finished batch jobs next to three nodes with replicas
+   * would look like a permanent outage, and no failed node would ever be replaced.
    */
   public static boolean isMajorityPresent(PlacementTable table, Collection<Integer> absent) {
     var all = table.dataDirs().keySet();

@@ -1,4 +1,7 @@
 package io.pekkoraft.internal.cluster.placement.plan;
 
-/** Marks the types that {@code PlacementSerializer} writes. */
+/**
+ * A marker interface for the placement data that is serialized with {@code PlacementSerializer},
+ * such as the {@link PlacementTable}.
+ */
 public interface PlacementSerializable {}

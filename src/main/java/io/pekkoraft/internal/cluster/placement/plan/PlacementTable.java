@@ -23,35 +23,48 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 
 /**
- * Maps each group to the data directories that have its replicas. The table is the state of the
- * placement group, {@link #GROUP}, whose replicas are listed in the table like those of any other
- * group. Immutable.
+ * Records on which data directories each Raft group has its replicas. A data directory is the
+ * storage of one node, and has an identity that does not depend on the node's address. Nodes use
+ * the table to decide which peers to run and to find the peers on other nodes. Immutable.
  *
- * <p>A directory gets a number when it is added to the table, and numbers are never reused. The
- * number determines the id of the directory's peers: in each group, the peer on directory 3 is
- * {@code s3}. So a node that has lost its directory never starts a new peer under the id of a lost
- * peer.
+ * <p>The table lists three kinds of groups. <em>Event groups</em> each store a share of the
+ * journal's entities. <em>Machine groups</em> run state machines of the application. The
+ * <em>placement group</em>, {@link #GROUP}, replicates this table as its state, and its own
+ * replicas are listed in the table like those of any other group. {@link PlacementRules} computes
+ * the next version of the table.
  *
- * @param id distinguishes tables that were created independently
- * @param version increases with each change; 0 until the group has stored the table
- * @param formatVersion the active format version: no node writes or sends a newer format
- * @param paused whether moving replicas and leaders is paused
- * @param replicas the number of replicas that each group should have; 0 leaves the groups at their
- *     sizes, as in the table of a single JVM
- * @param highestDataDirNumber the highest number of a directory so far
- * @param dataDirs the directories by their numbers
- * @param groups the directories of each group, by the name of the group
- * @param moves the replicas that are being moved; the target directory of a move is not in {@code
- *     groups} yet
- * @param recoveries the results of loss-of-quorum recoveries
- * @param eventGroupCount the number of event groups, which never changes; 0 without the journal
- * @param evictions the last {@link Eviction#MAX_KEPT} evictions, the oldest first
- * @param members the members of the one Pekko Cluster, or the node that may found it; recorded only
- *     with the library's downing provider
- * @param replacedMembers the former members whose leases the founder in {@code members} waits for;
- *     empty once it has founded the cluster
- * @param machines the groups that run state machines of the application, by name. In a cluster,
- *     they are also in {@code groups} once they have a founder
+ * <p>A directory is assigned a number when it is added to the table, and numbers are never reused.
+ * The number determines the id of the directory's peers: in every group, the peer on directory 3 is
+ * {@code s3}. A node that has lost its directory therefore never starts a new, empty peer under the
+ * id of a lost peer.
+ *
+ * @param id an identifier that distinguishes tables that were created independently of each other
+ * @param version a number that increases with each change. It is 0 until the placement group has
+ *     stored the table
+ * @param formatVersion the active version of the storage and network formats. No node writes or
+ *     sends a newer format
+ * @param paused whether the moving of replicas and leaders is paused
+ * @param replicas the number of replicas that each group should have. The value 0, which the table
+ *     of a single JVM uses, leaves each group at its current size
+ * @param highestDataDirNumber the highest number that has been assigned to a directory so far
+ * @param dataDirs the data directories, by number
+ * @param groups the numbers of the directories that hold the replicas of each group, by group name
+ * @param moves the replica moves that are in progress. The target directory of a move is not listed
+ *     in {@code groups} until the move completes
+ * @param recoveries the results of loss-of-quorum recoveries, in which an operator lets a group
+ *     continue from one surviving replica
+ * @param eventGroupCount the number of event groups, which never changes. It is 0 if the cluster
+ *     runs without the journal
+ * @param evictions the latest {@link Eviction#MAX_KEPT} decisions to remove a node from the Pekko
+ *     Cluster, oldest first
+ * @param members the members of the only valid Pekko Cluster or, before that cluster exists, the
+ *     node that may bootstrap it. Members are recorded only if the library's downing provider is
+ *     used
+ * @param replacedMembers the members of the previous Pekko Cluster. The node in {@code members}
+ *     waits for their member leases (their time-limited rights to stay in that cluster) to expire
+ *     before it bootstraps a new cluster. The list is empty once the new cluster exists
+ * @param machines the state of each machine group, by name. In a cluster, a machine group is also
+ *     listed in {@code groups} once its founding member has been chosen
  */
 public record PlacementTable(
     String id,
@@ -70,7 +83,7 @@ public record PlacementTable(
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> replacedMembers,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, MachineState> machines)
     implements PlacementSerializable {
-  /** The name of the placement group, which stores the table. */
+  /** The name of the placement group, which is the Raft group that stores the placement table. */
   public static final String GROUP = "raft-placement";
 
   /** The name of an event group is this prefix followed by the group's number. */
@@ -83,16 +96,23 @@ public record PlacementTable(
     dataDirs = Collections.unmodifiableSortedMap(new TreeMap<>(dataDirs));
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     moves = List.copyOf(moves);
-    evictions = evictions == null ? List.of() : List.copyOf(evictions); // JSON omits an empty list.
+    // The serialized JSON omits an empty list, which is then read as null.
+    evictions = evictions == null ? List.of() : List.copyOf(evictions);
     members = members == null ? List.of() : members.stream().distinct().sorted().toList();
     replacedMembers = replacedMembers == null ? List.of() : List.copyOf(replacedMembers);
     machines =
         Collections.unmodifiableSortedMap(new TreeMap<>(machines == null ? Map.of() : machines));
   }
 
-  /** The state of a machine group; see {@link MachinePlanner}. */
+  /**
+   * The lifecycle state of a machine group, which is a Raft group that runs a state machine of the
+   * application. {@link MachinePlanner} describes the transitions.
+   */
   public enum MachineState {
-    /** The group has not had all its replicas yet. It gets no requests, so it has no data. */
+    /**
+     * The group is being bootstrapped and has not yet reached its full number of replicas. It
+     * receives no requests, so it has no data.
+     */
     FORMING,
     SERVING
   }
@@ -101,11 +121,16 @@ public record PlacementTable(
   public enum DataDirState {
     /** The data directory may have replicas. */
     UP,
-    /** The data directory's replicas are moved to other directories, and it gets no new ones. */
+    /**
+     * The data directory's replicas are being moved to other directories, and it receives no new
+     * replicas.
+     */
     DRAINING,
     /**
-     * The data directory has been away for {@code lost-after}, so its replicas are recreated on
-     * other directories.
+     * The data directory is considered lost, so its replicas are re-created on other directories.
+     * This happens when the directory has been unreachable for the time in the {@code lost-after}
+     * setting, when its node has returned with an empty directory, or when a loss-of-quorum
+     * recovery abandons it.
      */
     LOST,
     /** The data directory was lost while it was draining. If it returns, it continues to drain. */
@@ -115,7 +140,7 @@ public record PlacementTable(
       return this == LOST || this == LOST_WHILE_DRAINING;
     }
 
-    /** The state after the data directory has been away for too long. */
+    /** Returns the state that a data directory in this state enters when it is declared lost. */
     public DataDirState whenLost() {
       return switch (this) {
         case UP, LOST -> LOST;
@@ -123,7 +148,10 @@ public record PlacementTable(
       };
     }
 
-    /** The state while the data directory is present. */
+    /**
+     * Returns the state that a data directory in this state has once its node is reachable and
+     * reporting. A lost directory returns to the state that it had before it was lost.
+     */
     DataDirState whenPresent() {
       return switch (this) {
         case UP, LOST -> UP;
@@ -133,17 +161,21 @@ public record PlacementTable(
   }
 
   /**
-   * The data directory of a node.
+   * The placement table's entry for the data directory of one node.
    *
-   * @param id the id of the directory, which is saved in it
-   * @param node the name of its node
-   * @param zone the zone of its node; may be empty
-   * @param capacity how many replicas it should have, relative to other directories
-   * @param address the last known address of its node; empty until a restored directory has started
+   * @param id the id of the directory, which is stored in the directory itself
+   * @param node the name of the directory's node
+   * @param zone the zone of the node, which is a set of nodes that may fail together. May be empty
+   * @param capacity a weight that determines how many replicas the directory should have, relative
+   *     to other directories
+   * @param address the last known address of the node. For a directory that was restored from a
+   *     backup, the address is empty until a node has started on the directory
    */
   public record DataDir(
       String id, String node, String zone, int capacity, String address, DataDirState state) {
-    /** The parsed {@link #address}, if the data directory has one. */
+    /**
+     * Returns the parsed {@link #address}, or empty if no address is known for the data directory.
+     */
     public Optional<Address> lastAddress() {
       return address.isEmpty()
           ? Optional.empty()
@@ -155,11 +187,15 @@ public record PlacementTable(
     }
   }
 
-  /** A replica that is being moved from one data directory to another, or added, or removed. */
+  /**
+   * A change to the replicas of one group. A move either transfers a replica from the data
+   * directory with the number {@code from} to the directory with the number {@code to}, or only
+   * adds a replica (it has no source), or only removes a replica (it has no target).
+   */
   public record Move(String group, int from, int to) {
     /**
-     * The source of an added replica, and the target of a removed one. No directory has this
-     * number.
+     * The value of {@code from} in a move that only adds a replica, and of {@code to} in a move
+     * that only removes a replica. No data directory has this number.
      */
     private static final int NONE = 0;
 
@@ -180,7 +216,7 @@ public record PlacementTable(
     }
   }
 
-  /** An empty table with version 0. */
+  /** Creates a table with version 0 that has no data directories and no groups. */
   public static PlacementTable create(String id) {
     return new PlacementTable(
         id,
@@ -200,14 +236,17 @@ public record PlacementTable(
         new TreeMap<>());
   }
 
-  /** The id of the peers on a data directory, which is the same in all groups. */
+  /**
+   * Returns the id of the peers on the data directory with the given number. The id is the same in
+   * all groups.
+   */
   public static PeerId peerOn(int dataDir) {
     return PeerId.of(PEER_PREFIX + dataDir);
   }
 
-  // Reading.
+  // Queries.
 
-  /** The data directory with this id. */
+  /** Returns the data directory with the given id, or empty if the table does not contain it. */
   public Optional<DataDir> dataDirWithId(String id) {
     return dataDirNumberOf(id).map(dataDirs::get);
   }
@@ -221,8 +260,10 @@ public record PlacementTable(
   }
 
   /**
-   * Why a node that is configured for so many event groups must not use this table; empty if it
-   * may. It would send requests to the wrong groups.
+   * Checks a node's configured number of event groups against this table. If the numbers differ,
+   * the node must not use the table, because it would send requests to the wrong groups.
+   *
+   * @return an error message for the operator, or empty if the numbers match
    */
   public Optional<String> groupMismatch(int configured) {
     if (configured == 0 && eventGroupCount > 0) {
@@ -259,12 +300,15 @@ public record PlacementTable(
     return EVENT_GROUP_PREFIX + number;
   }
 
-  /** The number in the name of an event group; empty for any other group. */
+  /**
+   * Returns the number in the name of an event group, or empty if {@code group} is not the name of
+   * an event group.
+   */
   public static Optional<Integer> numberOf(String group) {
     return GroupLayout.numberIn(group, EVENT_GROUP_PREFIX);
   }
 
-  /** Whether this is the name of the placement group, or of any event group. */
+  /** Returns true if {@code group} is the name of the placement group or of an event group. */
   public static boolean isOfEventStore(String group) {
     return group.equals(GROUP) || numberOf(group).isPresent();
   }
@@ -273,17 +317,26 @@ public record PlacementTable(
     return machines.containsKey(group);
   }
 
-  /** Whether this is a machine group that has not served yet. */
+  /**
+   * Returns true if {@code group} is a machine group that is still being bootstrapped and does not
+   * serve requests yet.
+   */
   public boolean isForming(String group) {
     return machines.get(group) == MachineState.FORMING;
   }
 
-  /** Whether this is a machine group that may get requests. */
+  /**
+   * Returns true if {@code group} is a machine group that has finished bootstrapping and may
+   * receive requests.
+   */
   public boolean isServingMachine(String group) {
     return machines.get(group) == MachineState.SERVING;
   }
 
-  /** The number of the data directory with this id. */
+  /**
+   * Returns the number of the data directory with the given id, or empty if the table does not
+   * contain it.
+   */
   public Optional<Integer> dataDirNumberOf(String id) {
     return dataDirs.entrySet().stream()
         .filter(dataDir -> dataDir.getValue().id().equals(id))
@@ -291,7 +344,10 @@ public record PlacementTable(
         .findFirst();
   }
 
-  /** The data directories on which a group has peers, including the target of a move. */
+  /**
+   * Returns the numbers of the data directories on which a group has peers, including the target of
+   * a move in progress.
+   */
   public SortedSet<Integer> dataDirsOf(String group) {
     var dataDirNumbers = new TreeSet<>(groups.getOrDefault(group, Collections.emptySortedSet()));
     moves.stream()
@@ -300,14 +356,19 @@ public record PlacementTable(
     return dataDirNumbers;
   }
 
-  /** Whether a recovery has given up the data directory with this id. */
+  /**
+   * Returns true if a loss-of-quorum recovery has permanently abandoned the data directory with the
+   * given id.
+   */
   public boolean isAbandoned(String dataDirId) {
     return recoveries.abandoned().contains(dataDirId);
   }
 
   /**
-   * Whether a data directory only holds the place of a replica that a recovered group has yet to
-   * get.
+   * Returns true if a data directory is only a placeholder in the given group. A group that was
+   * recovered after a loss of quorum starts with a single real replica. The table fills the group's
+   * other positions with abandoned directories, which ordinary moves then replace. A placeholder is
+   * not a voter.
    */
   public boolean isPlaceholder(String group, int dataDir) {
     return recoveries.generations().containsKey(group) && isAbandoned(dataDirs.get(dataDir).id());
@@ -332,9 +393,13 @@ public record PlacementTable(
   }
 
   /**
-   * The number of replicas that a group should have. With several event groups on five nodes or
-   * more, two failures leave some of them a quorum. The placement group then needs one too, because
-   * the member leases of all nodes depend on it.
+   * Returns the number of replicas that a group should have. This is {@code replicas}, except that
+   * the placement group has at least five replicas if there are several event groups and at least
+   * five data directories are up.
+   *
+   * <p>In such a cluster, some event groups still have a quorum after two nodes fail. The placement
+   * group must then keep its quorum too, because it grants the member leases that every node needs
+   * to stay in the Pekko Cluster.
    */
   public int replicasOf(String group) {
     var needsMore =
@@ -346,7 +411,10 @@ public record PlacementTable(
     return needsMore ? Math.max(replicas, LARGE_CLUSTER_VOTERS) : replicas;
   }
 
-  /** How many replicas have yet to be added or removed until each group has {@link #replicasOf}. */
+  /**
+   * Returns how many replicas still have to be added or removed in total until each group has the
+   * number that {@link #replicasOf} requires.
+   */
   public int replicasToChange() {
     return replicas == 0
         ? 0
@@ -355,7 +423,10 @@ public record PlacementTable(
             .sum();
   }
 
-  /** Whether a majority of a group's replicas is on the given data directories. */
+  /**
+   * Returns true if a majority of a group's replicas is on the given data directories. {@linkplain
+   * #isPlaceholder Placeholders} are not counted as replicas.
+   */
   public boolean hasQuorumOn(String group, Set<Integer> present) {
     var voters =
         groups.get(group).stream().filter(dataDir -> !isPlaceholder(group, dataDir)).toList();
@@ -368,8 +439,8 @@ public record PlacementTable(
   }
 
   /**
-   * Whether a data directory is the target of a move, so that its peer joins the existing group
-   * instead of founding it.
+   * Returns true if a data directory is the target of a move in the given group. The peer on that
+   * directory then joins the existing group instead of bootstrapping the group.
    */
   public boolean isJoining(String group, int dataDir) {
     return moves.stream().anyMatch(move -> move.group().equals(group) && move.to() == dataDir);
@@ -379,12 +450,18 @@ public record PlacementTable(
     return evictions.stream().filter(eviction -> eviction.node().equals(node)).findAny();
   }
 
-  /** The number of evictions so far, including the forgotten ones. */
+  /**
+   * Returns the total number of evictions so far, including old evictions that the table no longer
+   * keeps.
+   */
   public long evictionCount() {
     return evictions.isEmpty() ? 0 : evictions.get(evictions.size() - 1).number();
   }
 
-  /** Like {@link #evictionCount}, without those that each start of all nodes causes. */
+  /**
+   * Returns the number of evictions that indicate a failure. Unlike {@link #evictionCount}, it
+   * excludes the precautionary evictions of former members that every restart of all nodes causes.
+   */
   public long evictionsForFailures() {
     return evictionCount() - replacementCount();
   }
@@ -393,9 +470,12 @@ public record PlacementTable(
     return evictions.isEmpty() ? 0 : evictions.get(evictions.size() - 1).replacements();
   }
 
-  // Changes. Only withVersion changes the version.
+  // Methods that return a changed copy of the table. Only withVersion changes the version.
 
-  /** The components of a table that is being changed. */
+  /**
+   * A mutable copy of a table's components, which the {@code with...} methods modify to build a new
+   * table.
+   */
   private static final class Draft {
     long version;
     int formatVersion;
@@ -467,7 +547,9 @@ public record PlacementTable(
     return with(it -> it.replicas = next);
   }
 
-  /** Adds a data directory under the next number. */
+  /**
+   * Returns a table with an additional data directory, which is assigned the next unused number.
+   */
   public PlacementTable withNewDataDir(DataDir dataDir) {
     return with(it -> it.dataDirs.put(++it.highestDataDirNumber, dataDir));
   }
@@ -476,7 +558,11 @@ public record PlacementTable(
     return with(it -> it.dataDirs.computeIfPresent(number, (same, known) -> change.apply(known)));
   }
 
-  /** Removes a data directory without replicas. */
+  /**
+   * Returns a table without the given data directory.
+   *
+   * @throws IllegalStateException if the directory still has replicas or is the target of a move
+   */
   public PlacementTable withoutDataDir(int number) {
     if (!groupsOn(number).isEmpty()) {
       throw new IllegalStateException(
@@ -493,7 +579,10 @@ public record PlacementTable(
     return with(it -> it.machines.put(name, state));
   }
 
-  /** Removes a machine group. The nodes then delete its replicas. */
+  /**
+   * Returns a table without the given machine group. When the nodes receive that table, they delete
+   * their replicas of the group.
+   */
   public PlacementTable withoutMachine(String name) {
     if (!isMachineGroup(name)) {
       return this;
@@ -507,12 +596,18 @@ public record PlacementTable(
         });
   }
 
-  /** Gives up the replicas of a machine group, so that it is founded anew. */
+  /**
+   * Returns a table in which a machine group has no replicas and is forming again, so that the
+   * group is bootstrapped from scratch.
+   */
   PlacementTable withMachineReset(String name) {
     return withoutMachine(name).withMachine(name, MachineState.FORMING);
   }
 
-  /** The id of a group that this version of the table founds. It is the same on every node. */
+  /**
+   * Returns the id for a group that is bootstrapped on the data directory {@code founder} from this
+   * version of the table. The id is deterministic, so every node computes the same value.
+   */
   long newGroupId(String group, int founder) {
     var name = id + "/" + version + "/" + group + "/" + founder;
     return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
@@ -523,7 +618,10 @@ public record PlacementTable(
     return with(it -> it.moves.addAll(added));
   }
 
-  /** Ends a move: the new peer replaces the old peer in the group. */
+  /**
+   * Returns a table in which a move has completed: the move is removed, and its target replaces its
+   * source among the group's replicas. Returns this table if the move is not in progress.
+   */
   public PlacementTable withCompleted(Move move) {
     if (!moves.contains(move)) {
       return this;
@@ -531,7 +629,8 @@ public record PlacementTable(
     var members = new TreeSet<>(groups.get(move.group()));
     members.remove(move.from());
     if (!move.hasTarget()) {
-      // The removal of a placeholder does not show that a recovered group has been founded.
+      // Leave the recovery history unchanged. A move without a target may just remove a
+      // placeholder, which does not prove that a recovered group has been bootstrapped.
       return withCancelled(move).withGroup(move.group(), members);
     }
     members.add(move.to());
@@ -540,7 +639,10 @@ public record PlacementTable(
         .withRecoveries(recoveries.founded(move.group()));
   }
 
-  /** Ends a move without effect: the group keeps its old peer. */
+  /**
+   * Returns a table in which a move is cancelled: the move is removed, and the group keeps its
+   * previous replicas.
+   */
   public PlacementTable withCancelled(Move move) {
     return with(it -> it.moves.remove(move));
   }
@@ -553,14 +655,22 @@ public record PlacementTable(
     return with(it -> it.recoveries = next);
   }
 
-  /** Ignores an outdated decision, so that the ends of a cut link do not evict each other. */
+  /**
+   * Returns a table with the proposed eviction added, but only if the eviction has the next
+   * sequence number. Otherwise another eviction was committed after this eviction was decided, and
+   * the outdated proposal is ignored. This prevents two nodes that cannot reach each other from
+   * evicting each other.
+   */
   public PlacementTable withEvictionIfNext(Eviction eviction) {
     return eviction.number() == evictionCount() + 1
         ? withEviction(eviction.node(), eviction.reason(), eviction.timeMillis())
         : this;
   }
 
-  /** Evicts an incarnation, unless it is evicted already. */
+  /**
+   * Returns a table that records the eviction of a node incarnation from the Pekko Cluster. Returns
+   * this table if it already contains an eviction of that incarnation.
+   */
   public PlacementTable withEviction(
       NodeIncarnation node, Eviction.Reason reason, long timeMillis) {
     if (evictionOf(node).isPresent()) {
@@ -575,7 +685,10 @@ public record PlacementTable(
         });
   }
 
-  /** Records the members of a cluster that has been founded. */
+  /**
+   * Returns a table that records the members of a Pekko Cluster that has been bootstrapped. The
+   * list {@code replacedMembers} is cleared.
+   */
   public PlacementTable withMembers(List<NodeIncarnation> next) {
     return with(
         it -> {
@@ -585,8 +698,13 @@ public record PlacementTable(
   }
 
   /**
-   * Records the node that may found the next cluster. If it replaces a founder that was still
-   * waiting, it inherits that wait. Of the incarnations at one address, only the last can run.
+   * Returns a table that records the node that may bootstrap the next Pekko Cluster. The current
+   * members move to {@code replacedMembers}, so that the node waits for their member leases to
+   * expire.
+   *
+   * <p>If the node replaces an earlier founding member that was still waiting, it also has to wait
+   * for the earlier {@code replacedMembers}. An earlier entry is dropped if a current member has
+   * the same address, because only the latest incarnation at an address can still be running.
    */
   public PlacementTable withFounder(NodeIncarnation founder) {
     var addresses = members.stream().map(NodeIncarnation::address).toList();

@@ -18,36 +18,56 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which groups can never elect a leader again, and from which replica each of them
- * continues. The models are CockroachDB's loss-of-quorum recovery and TiKV's unsafe recovery.
+ * Plans a loss-of-quorum recovery. When a majority of a Raft group's replicas is permanently lost,
+ * the group can never elect a leader again. An operator then names the lost nodes, and this class
+ * decides which groups are affected and from which surviving replica each of them continues. Writes
+ * that the chosen replica does not have are lost.
  *
- * @param lost the numbers of the data directories that never return
- * @param statuses the statuses of the peers that answer, by group
- * @param outdated the stopped replicas from before an earlier recovery whose founder is lost, by
- *     group. Their statuses show only where their logs end, and whether they have lost data
+ * <p>For example, a group has replicas on the data directories 1, 2 and 3, and the operator
+ * declares 2 and 3 lost. The replica on directory 1 becomes the only founding member of a new Raft
+ * group with the same name and a new group id. Ordinary replica moves then restore the full number
+ * of replicas.
+ *
+ * <p>The design follows CockroachDB's loss-of-quorum recovery and TiKV's unsafe recovery.
+ *
+ * @param lost the numbers of the data directories that the operator has declared permanently lost
+ * @param statuses the statuses of the peers that responded, by group
+ * @param outdated the stopped replicas that an earlier recovery did not choose, by group. They are
+ *     listed only for groups that have since lost the founding member of that recovery, because
+ *     they may then be the last copies of the data. Their statuses contain only the last log
+ *     position and whether the replica has lost data
  */
 public record QuorumRecovery(
     PlacementTable table,
     SortedSet<Integer> lost,
     Map<String, Map<PeerId, RaftStatus>> statuses,
     Map<String, Map<PeerId, RaftStatus>> outdated) {
-  /** Prefers a replica that has a state, then the most up-to-date log (§5.4.1). */
+  /**
+   * Ranks replicas by their data, with the best replica last. A replica that has a usable state, so
+   * that no entries are missing between its applied state and the start of its log, ranks higher.
+   * After that, the more up-to-date log ranks higher (§5.4.1).
+   */
   private static final Comparator<RaftStatus> BY_DATA =
       Comparator.comparing(QuorumRecovery::hasState)
           .thenComparing(RaftStatus::lastTerm)
           .thenComparing(RaftStatus::lastIndex);
 
   /**
-   * A group without a quorum.
+   * The recovery decision for one group that has lost its quorum.
    *
-   * @param founder the number of the data directory on which the group continues
-   * @param survivor the replica on that directory; empty if no replica is left
+   * @param founder the number of the data directory on which the group is bootstrapped again
+   * @param survivor the status of the surviving replica on that directory, or empty if no replica
+   *     of the group is left
    */
   public record Choice(String group, int founder, Optional<RaftStatus> survivor) {}
 
   /**
-   * @throws IllegalStateException if a remaining replica of a group without a quorum does not
-   *     answer
+   * Returns a decision for each group that this recovery handles, which are the groups that can no
+   * longer elect a leader. A machine group with an unresponsive replica is left out if other groups
+   * can be recovered first.
+   *
+   * @throws IllegalStateException if a remaining replica of a group to be recovered does not
+   *     respond, or if no data directory is left
    */
   public List<Choice> choices() {
     var withoutQuorum =
@@ -59,15 +79,21 @@ public record QuorumRecovery(
   }
 
   /**
-   * A replica of a machine group runs only while the application has initialized its machine. One
-   * that is silent must not block the other groups, so its group is left to a later recovery.
+   * Returns true if the group's recovery may be postponed to a later recovery, because it is a
+   * machine group with an unresponsive replica. A replica of a machine group runs only while the
+   * application has initialized the group's state machine on that node, so its silence must not
+   * block the recovery of the other groups.
    */
   private boolean mayWait(String group) {
     return table.isMachineGroup(group)
         && remaining(group).stream().anyMatch(dataDir -> isSilent(group, dataDir));
   }
 
-  /** Whether nothing is known about the data of a replica. */
+  /**
+   * Returns true if nothing is known about the data of a group's replica on the given data
+   * directory, because the replica has reported no usable status and no outdated replica was found
+   * there.
+   */
   private boolean isSilent(String group, int dataDir) {
     return status(group, dataDir).isEmpty() && outdatedReplica(group, dataDir).isEmpty();
   }
@@ -78,8 +104,10 @@ public record QuorumRecovery(
   }
 
   /**
-   * The data from which a group could continue on a data directory. Each recovery raises the terms,
-   * so a replica of the current group ranks above the outdated ones once it has a state.
+   * Returns the status of the replica from which a group could continue on the given data
+   * directory: the current replica, or else a replica from before an earlier recovery. Each
+   * recovery raises the group's term, so a current replica that has a state ranks above all
+   * outdated replicas.
    */
   private Optional<RaftStatus> survivor(String group, int dataDir) {
     return replica(group, dataDir).or(() -> outdatedReplica(group, dataDir));
@@ -103,7 +131,11 @@ public record QuorumRecovery(
     return replica.lastApplied().next().isAtLeast(replica.firstIndex());
   }
 
-  /** A peer that does not answer counts as intact, so that no healthy group is changed. */
+  /**
+   * Returns true if the group may still be able to elect a leader without the lost data
+   * directories. A peer that does not respond is assumed to be intact, so that a healthy group is
+   * never recovered by mistake.
+   */
   private boolean mayElect(String group) {
     var replicas =
         remaining(group).stream().flatMap(dataDir -> replica(group, dataDir).stream()).toList();
@@ -119,8 +151,9 @@ public record QuorumRecovery(
   }
 
   private boolean mayWin(String group, RaftStatus candidate) {
-    // The statuses of a working group are from different moments, so a leader's log is not
-    // compared.
+    // If the candidate is already the leader, skip the comparison of logs. The statuses of a
+    // working group are taken at different moments, so a follower's log could appear to be ahead of
+    // the leader's log.
     var voters =
         voters(
             group,
@@ -175,11 +208,14 @@ public record QuorumRecovery(
   }
 
   /**
-   * The table after the recovery, with an unchanged version. Each recovered group has its founder
-   * and lost data directories, which ordinary moves then replace.
+   * Returns the placement table after the recovery, with an unchanged version. The lost data
+   * directories are marked as abandoned. Each recovered group consists of its founding member and
+   * of placeholders, which are abandoned directories that ordinary moves then replace. A machine
+   * group with no surviving replica is bootstrapped from scratch instead.
    *
-   * @param current {@link #table}, or a later version of it
-   * @throws IllegalArgumentException if a chosen group was recovered or moved in the meantime
+   * @param current {@link #table}, or a later version of that table
+   * @throws IllegalArgumentException if a group to be recovered has been recovered or has changed
+   *     its replicas since this plan was made
    */
   public PlacementTable applyTo(PlacementTable current) {
     var next = current;
@@ -238,7 +274,8 @@ public record QuorumRecovery(
       }
       members.add(next.dataDirNumberOf(placeholder.id()).orElseThrow());
     }
-    // Two nodes that apply the same plan create the same group.
+    // Derive the group id from the table, so that two nodes that apply the same plan create the
+    // same group.
     var groupId = current.newGroupId(group, choice.founder());
     return next.withGroup(group, members)
         .withRecoveries(
@@ -246,7 +283,11 @@ public record QuorumRecovery(
                 .with(group, new RecoveryHistory.RecoveryGeneration(groupId, choice.founder())));
   }
 
-  /** A lost data directory that stands for the replicas that a running directory has to discard. */
+  /**
+   * Creates a fictitious lost data directory to serve as the placeholder for a surviving replica
+   * that the recovery did not choose. The real directory is still in use and must not be abandoned,
+   * but it has to discard its replica.
+   */
   private DataDir discardedOn(DataDir dataDir) {
     return new DataDir(
         dataDir.id() + "/discarded/" + table.version(),

@@ -8,10 +8,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The results of loss-of-quorum recoveries, as the placement table keeps them.
+ * The part of the {@link PlacementTable} that records the results of loss-of-quorum recoveries.
+ * Such a recovery (see {@link QuorumRecovery}) continues a Raft group from one surviving replica
+ * under a new group id. Nodes use this record to recognize replicas and data directories from
+ * before the recovery, which must not run again.
  *
- * @param generations the current recovery generation of each group that was ever recovered
- * @param abandoned the ids of the data directories that were given up, and must not be used again
+ * @param generations the current recovery generation of each group that has ever been recovered, by
+ *     group name. Machine groups are bootstrapped by the same mechanism, so a new machine group
+ *     also has an entry
+ * @param abandoned the ids of the data directories that a recovery has abandoned, and that must not
+ *     be used again
  */
 public record RecoveryHistory(
     SortedMap<String, RecoveryGeneration> generations, SortedSet<String> abandoned) {
@@ -19,11 +25,13 @@ public record RecoveryHistory(
       new RecoveryHistory(Collections.emptySortedMap(), Collections.emptySortedSet());
 
   /**
-   * A new Raft group that continues a group which has lost its quorum.
+   * Identifies the new Raft group that continues a group that has lost its quorum, under the same
+   * name.
    *
-   * @param groupId replicas with another group id are outdated
-   * @param founder the number of the data directory that founds the group from its replica; 0 once
-   *     the group has completed a move, so that it is never founded twice
+   * @param groupId the id of the new group. Replicas with any other group id are outdated
+   * @param founder the number of the data directory that bootstraps the new group from its replica.
+   *     It is set to 0 once the bootstrap is known to have succeeded, normally when a move has
+   *     added a replica, so that the group is never bootstrapped twice
    */
   public record RecoveryGeneration(long groupId, int founder) {}
 
@@ -33,7 +41,7 @@ public record RecoveryHistory(
     return new RecoveryHistory(next, abandoned);
   }
 
-  /** Without the recovery generations of other groups. */
+  /** Returns a copy that keeps the recovery generations of only the given groups. */
   RecoveryHistory of(Set<String> groups) {
     var next = new TreeMap<>(generations);
     next.keySet().retainAll(groups);
