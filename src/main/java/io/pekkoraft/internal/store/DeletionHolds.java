@@ -4,25 +4,39 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Decides which deleted events are <em>held back</em>: their entity no longer sees them, but their
- * keys stay until each projection has processed them.
+ * Decides which deleted events must be retained for projections. Without this rule, an entity that
+ * deletes its events, for example after a snapshot, could remove them before a slow projection has
+ * read them. A retained event is no longer visible to its entity, but its keys stay in the database
+ * until every projection that needs the event has processed it, or until the retention expires. The
+ * code calls such events <em>held back</em>. The sweep (the background removal of deleted keys)
+ * checks each event with {@link #keeps}.
  *
- * <p>A deletion is known by the offset of its write. For example, with {@code expiredTo} 100 and
- * {@code knownTo} 200, the events of deletion 90 may go, those of deletion 150 may go unless a hold
- * covers them, and those of deletion 210 stay.
+ * <p>A deletion is identified by the offset of the write that performed it. For example, suppose
+ * that {@code expiredTo} is 100 and {@code knownTo} is 200. The events deleted at offset 90 may be
+ * removed. The events deleted at offset 150 may be removed unless a {@link Hold} covers them. The
+ * events deleted at offset 210 are retained.
  *
- * @param knownTo the projections were read after the deletions up to this offset. A later deletion
- *     may concern a projection that has started since
- * @param expiredTo the deletions up to this offset wait no longer
+ * @param holds how far each projection has processed each feed that it reads
+ * @param knownTo the offset up to which {@code holds} is valid: the projections' positions were
+ *     read after all deletions up to this offset. A later deletion may affect a projection that has
+ *     started since, so its events are retained
+ * @param expiredTo the offset up to which deletions no longer wait for projections
  */
 public record DeletionHolds(List<Hold> holds, long knownTo, long expiredTo) {
-  /** Keeps all events, until the projections can be read. */
+  /**
+   * Retains all deleted events. This value is used while the positions of the projections are not
+   * known.
+   */
   public static final DeletionHolds UNKNOWN = new DeletionHolds(List.of(), 0, 0);
 
-  /** Keeps no event. */
+  /** Retains no deleted events, regardless of the positions of the projections. */
   public static final DeletionHolds EXPIRED = new DeletionHolds(List.of(), 0, Long.MAX_VALUE);
 
-  /** A projection needs the entries of a feed above an offset. */
+  /**
+   * States that a projection still needs the entries of {@code feed} whose offsets are above {@code
+   * processedTo}. A feed is the ordered sequence of entries that one query reads, such as the
+   * events with one tag.
+   */
   public record Hold(String projection, Feed feed, long processedTo) {}
 
   public DeletionHolds within(long newKnownTo, long newExpiredTo) {
@@ -30,16 +44,21 @@ public record DeletionHolds(List<Hold> holds, long knownTo, long expiredTo) {
   }
 
   /**
-   * Whether an entry must stay.
+   * Returns true if the keys of a deleted entry must be retained.
    *
-   * @param deletion the offset of its deletion
-   * @param isIn tells the feeds that have the entry
+   * @param deletion the offset of the write that deleted the entry
+   * @param offset the offset of the entry itself
+   * @param isIn returns true for each feed that contains the entry
    */
   public boolean keeps(long deletion, long offset, Predicate<Feed> isIn) {
     return deletion > expiredTo && (deletion > knownTo || !holdersOf(offset, isIn).isEmpty());
   }
 
-  /** The names of the projections that have yet to process an entry. */
+  /**
+   * Returns the names of the projections that have not yet processed the entry at {@code offset}.
+   *
+   * @param isIn returns true for each feed that contains the entry
+   */
   public List<String> holdersOf(long offset, Predicate<Feed> isIn) {
     return holds.stream()
         .filter(hold -> hold.processedTo() < offset && isIn.test(hold.feed()))

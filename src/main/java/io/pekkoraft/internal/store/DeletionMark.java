@@ -1,15 +1,21 @@
 package io.pekkoraft.internal.store;
 
 /**
- * Says that a slice no longer has an event of a topic.
+ * A deletion marker, which records that an event has been removed from a slice. A projection that
+ * had not yet reached the event's offset uses the marker to detect that it has missed an event.
  *
- * @param topic the hash of a {@code Topic}
- * @param offset of the event
- * @param removedAt the offset at which the event's whole entity was removed, by {@code
- *     delete-entity} or {@code erase}; 0 if the event was deleted in another way
+ * @param topic the hash of the {@code FeedTopic} that identifies the affected queries, such as the
+ *     queries for one tag or one entity type
+ * @param offset the offset of the deleted event
+ * @param removedAt the offset at which the event's whole entity was removed by {@code
+ *     delete-entity} or {@code erase}, or 0 if the event was deleted in another way
  */
 public record DeletionMark(int slice, int topic, long offset, long removedAt) {
-  /** For events that another store has deleted. Only a reader from the beginning misses them. */
+  /**
+   * The offset that is recorded if the real offset of the deleted events is unknown, because
+   * another store deleted them before a migration. It is the lowest possible offset, so only a
+   * projection that reads from the beginning counts as having missed these events.
+   */
   public static final long UNKNOWN_OFFSET = 1;
 
   public DeletionMark(int slice, int topic, long offset) {

@@ -5,21 +5,29 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What an entity has stored, as far as a repair must know it.
+ * A summary, without payloads, of what one entity has stored. It is the result of {@link
+ * EventRequest.Inspect}. Repair operations, such as deleting an entity or replacing an event, use
+ * the summary to check their preconditions and to determine which projections they affect.
  *
- * @param version changes with each new event, newest snapshot, durable state and repair
- * @param erasedAt see {@link EventPage#erasedAt}
- * @param firstEvent the number of the first event; without one, the highest number plus one
- * @param snapshots the newest first
- * @param writtenAt the latest timestamp of its last event, its snapshots and its state, in
- *     milliseconds since 1970; 0 if it has none of them
- * @param replacedAt the offset at which a payload was last replaced, or 0
- * @param repairedAt the offset of the last repair or reset that has outdated what was read before
- *     it, or 0
- * @param lastOffsets the highest offset that the requested events and the state or its tombstone
- *     have in each feed, by the hash of its topic
- * @param unreadTo 0, or the events up to this offset were too many to read, and may have any tag
- * @param lastGap the highest of the requested numbers that is missing after an event, or 0
+ * @param version an opaque value that changes whenever the entity gets a new event, a different
+ *     newest snapshot or a new durable state, or is repaired
+ * @param erasedAt the sequence number that the last deletion of the whole entity consumed, or 0;
+ *     see {@link EventPage#erasedAt}
+ * @param firstEvent the sequence number of the first stored event, or the highest sequence number
+ *     plus one if there are no events
+ * @param snapshots the stored snapshots, newest first
+ * @param writtenAt the latest timestamp among the entity's last event, its snapshots and its
+ *     durable state, in milliseconds since 1970, or 0 if the entity has no such data
+ * @param replacedAt the offset at which the payload of an event was last replaced, or 0
+ * @param repairedAt the offset of the last repair or reset that invalidated earlier reads of the
+ *     entity, or 0; see {@link EventRequest.Fenced}
+ * @param lastOffsets for each {@link Feed} that contains one of the requested events, the durable
+ *     state or the state's tombstone, the highest offset of those entries. The key is the hash of
+ *     the feed's {@code FeedTopic}
+ * @param unreadTo 0 if all requested events were read. Otherwise, the events up to this offset were
+ *     skipped because of a size limit, and must be assumed to have any tag
+ * @param lastGap the highest sequence number in the requested range that has no event although an
+ *     earlier event in the range exists, or 0 if no such number was found
  */
 public record EntityInventory(
     IdSummary summary,
@@ -48,7 +56,10 @@ public record EntityInventory(
     return firstEvent <= highest() || !snapshots.isEmpty() || hasState;
   }
 
-  /** The numbers of the snapshots between two inclusive bounds, the newest first. */
+  /**
+   * Returns the sequence numbers of the snapshots between {@code from} and {@code to}, both
+   * inclusive, newest first.
+   */
   public List<Long> snapshotsIn(long from, long to) {
     return snapshots.stream()
         .map(Snapshot::sequenceNr)
@@ -56,7 +67,10 @@ public record EntityInventory(
         .toList();
   }
 
-  /** The number of the newest snapshot that is not above {@code max}. */
+  /**
+   * Returns the sequence number of the newest snapshot whose sequence number is at most {@code
+   * max}, or empty if there is no such snapshot.
+   */
   public Optional<Long> newestSnapshot(long max) {
     return snapshotsIn(0, max).stream().findFirst();
   }

@@ -3,15 +3,18 @@ package io.pekkoraft.internal.store;
 import java.util.List;
 
 /**
- * Consecutive events of one persistence id.
+ * A page of consecutive events of one persistence id, together with the entity's sequence numbers.
+ * A replay reads a long history as a series of pages.
  *
- * @param offsets of each event; none in a page whose events are yet to be stored
- * @param hasMore whether the requested range has further events
- * @param highestSequenceNr the highest number that the id has used; it survives deletions
- * @param deletedTo the events up to this number are deleted. If it reaches the start of a page
- *     other than the first, a deletion has overtaken the replay, which is then incomplete
- * @param erasedAt the number that the last deletion of the whole entity has used up, or 0. The
- *     state was empty at this number
+ * @param offsets the offset of each event. The list is empty if the events have not been stored yet
+ * @param hasMore true if the requested range contains further events after this page
+ * @param highestSequenceNr the highest sequence number that the persistence id has used. Deleting
+ *     events does not lower it
+ * @param deletedTo the sequence number up to which the events are deleted. If this number reaches
+ *     the start of any page but the first, a concurrent deletion has overtaken the replay, and the
+ *     replay is incomplete
+ * @param erasedAt the sequence number that the last deletion of the whole entity consumed, or 0.
+ *     The entity's state was empty at this sequence number
  */
 public record EventPage(
     List<EventRecord> events,
@@ -21,7 +24,10 @@ public record EventPage(
     long deletedTo,
     long erasedAt) {
 
-  /** Where the next page begins. Only for a page that has events. */
+  /**
+   * Returns the sequence number at which the next page starts. This page must contain at least one
+   * event.
+   */
   public long nextSequenceNr() {
     return events.get(events.size() - 1).sequenceNr() + 1;
   }

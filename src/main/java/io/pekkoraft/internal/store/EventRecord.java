@@ -6,12 +6,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * An event of a persistence id.
+ * One serialized event of a persistence id, as it is written to and read from the event store.
  *
- * @param sequenceNr at least 1
- * @param timestamp in milliseconds since 1970. In a request, 0 stands for the time of the write
- * @param writer identifies the incarnation of the entity that has persisted the event
- * @param adapterManifest the manifest of the event adapter; empty if there is none
+ * @param sequenceNr the sequence number of the event, at least 1
+ * @param timestamp the time of the event, in milliseconds since 1970. In a write request, 0 makes
+ *     the store use the time of the write
+ * @param writer the id of the incarnation of the entity that persisted the event (Pekko's writer
+ *     UUID)
+ * @param adapterManifest the manifest of the event adapter, or the empty string if there is no
+ *     manifest
  */
 public record EventRecord(
     long sequenceNr,
@@ -23,7 +26,7 @@ public record EventRecord(
     Set<String> tags) {
   private static final String MIGRATION = "pekko-raft-migration";
 
-  /** The tags in ascending order, so that equal events are stored as equal bytes. */
+  /** Returns the tags in ascending order, so that equal events are stored as equal bytes. */
   public Set<String> sortedTags() {
     return tags.size() < 2 ? tags : new TreeSet<>(tags);
   }
@@ -47,7 +50,11 @@ public record EventRecord(
     return new EventRecord(number, timestamp, writer, payload, adapterManifest, metadata, tags);
   }
 
-  /** Stands for the events that another journal has deleted. A migration deletes it at once. */
+  /**
+   * Returns an empty event that stands in for the events that another journal had deleted before a
+   * migration. The migration stores the placeholder and deletes it immediately, so that the entity
+   * keeps its sequence number.
+   */
   public static EventRecord placeholder(long sequenceNr) {
     var nothing = new Payload(0, "", Bytes.EMPTY);
     return new EventRecord(sequenceNr, 1, MIGRATION, nothing, "", Optional.empty(), Set.of());

@@ -15,48 +15,77 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
- * A request to the event store. Each kind is a record, and belongs to one of four families: {@link
- * EntityRequest}, {@link ProjectionRequest}, {@link GroupRead} and {@link WriterRead}. {@link
- * RequestHandler} says how to add a kind.
+ * A request to the event store. The store divides Pekko's 1024 slices among one or more Raft
+ * groups, the <em>event groups</em>. A client sends each request to the <em>writer</em> of the
+ * group that owns the request's {@link #slice}. The writer is the actor on the group's leader node
+ * that validates requests and proposes their changes to Raft in batches.
+ *
+ * <p>Each kind of request is a record, and belongs to one of four families: {@link EntityRequest},
+ * {@link ProjectionRequest}, {@link GroupRead} and {@link WriterRead}. {@link RequestHandler}
+ * explains how to add a kind.
+ *
+ * <p>The comments in this file use the following terms:
+ *
+ * <ul>
+ *   <li>An <em>offset</em> is the position of a write in the order of all writes to the store.
+ *   <li>A {@link Feed} is the sequence of entries that one query reads in offset order, such as the
+ *       events with one tag. A <em>topic</em> identifies the feeds to which a write may add
+ *       entries.
+ *   <li>A group's <em>watermark</em> is an offset up to which the group will commit no further
+ *       writes.
+ *   <li>A <em>repair</em> is an administrative change of an entity's stored data, such as replacing
+ *       an event.
+ * </ul>
  *
  * @param <R> the type of the result
  */
 public sealed interface EventRequest<R> {
-  /** The slice whose group serves the request. */
+  /** Returns the slice that determines which event group serves this request. */
   int slice();
 
-  /** The queues and threads that it uses. */
+  /**
+   * Returns the workload class of this request, which determines the queues and threads that the
+   * request uses.
+   */
   Workload workload();
 
-  /** Calls the method of {@code handler} for its family. */
+  /** Calls the method of {@code handler} that corresponds to this request's family. */
   <T> T accept(RequestHandler<T> handler);
 
-  /** Whether the writer may hold the request: see {@link Watch}. */
+  /**
+   * Returns true if the writer may delay its reply until a condition is met, as it does for a
+   * {@link Watch} that is a long poll.
+   */
   default boolean waits() {
     return false;
   }
 
-  /** How long the writer may hold the request, if that is longer than it holds a watch. */
+  /**
+   * Returns the maximum time in milliseconds for which the writer may delay its reply, if that time
+   * is longer than the usual delay of a {@link Watch}. The client extends its timeout by this time.
+   * The default is 0.
+   */
   default long holdMillis() {
     return 0;
   }
 
   /**
-   * Whether a deposed writer may answer. The writer answers such a request without first confirming
-   * its leadership with a quorum.
+   * Returns true if a stale result is acceptable. The writer answers such a request without first
+   * confirming its leadership with a quorum, so the reply may come from a deposed leader.
    */
   default boolean mayBeStale() {
     return false;
   }
 
   /**
-   * Whether it is refused while the disk is nearly full. A deletion passes, because it frees space.
+   * Returns true if this request adds data, and is therefore rejected while the disk is nearly
+   * full. Deletions are still accepted, because they free space.
    */
   default boolean addsData() {
     return false;
   }
 
-  /** The size of the payloads that it carries, in bytes. */
+  /** Returns the total size of the payloads in this request, in bytes. */
   default long payloadBytes() {
     return 0;
   }
@@ -71,12 +100,15 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** A read whose reply may be large. A client limits how many of them are under way. */
+  /** Marks a read whose reply may be large. A client limits the number of such reads in flight. */
   interface Load {}
 
-  /** A read or a change of one entity. Unless it says otherwise, a command waits for it. */
+  /**
+   * A request that reads or changes one entity. By default, the request belongs to the write
+   * workload, because a command of the entity is waiting for the reply.
+   */
   sealed interface EntityRequest<R> extends IdRequest<R> {
-    /** Calls the method of {@code handler} for its kind. */
+    /** Calls the method of {@code handler} that corresponds to this kind of request. */
     <T> T decideBy(RequestHandler.OfEntity<T> handler);
 
     @Override
@@ -91,8 +123,8 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * A read of one entity. It never writes, so the entity's next request need not wait for its
-   * reply.
+   * A request that reads one entity. The request never writes, so the entity's next request does
+   * not have to wait for the reply.
    */
   sealed interface EntityRead<R> extends EntityRequest<R> {
     @Override
@@ -101,7 +133,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** A deletion that may take long, and must not hold up the commands of other entities. */
+  /**
+   * A deletion that may take a long time. It belongs to a separate workload, so that it does not
+   * delay the commands of other entities.
+   */
   sealed interface Housekeeping<R> extends EntityRequest<R> {
     @Override
     default Workload workload() {
@@ -123,24 +158,35 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * A change that fails with a {@link SequenceConflict} if its entity was repaired or reset after
-   * the sender had read it.
+   * A change that fails with a {@link SequenceConflict} if the entity was repaired, or its sequence
+   * numbers were reset, after the sender read the entity. For example, this check prevents an actor
+   * that recovered before an event was replaced from saving a snapshot of its outdated state.
    */
   sealed interface Fenced<R> extends EntityRequest<R> {
-    /** Passes any repair. It is for a sender that has not read the entity. */
+    /**
+     * The value of {@link #repairedAt} that disables the check for repairs. It is used by a sender
+     * that has not read the entity.
+     */
     long UNFENCED = Long.MAX_VALUE;
 
-    /** The {@link EntityInventory#repairedAt} that the sender has read, or {@link #UNFENCED}. */
+    /**
+     * Returns the offset of the entity's last repair as the sender has read it ({@link
+     * EntityInventory#repairedAt}), or {@link #UNFENCED}.
+     */
     long repairedAt();
   }
 
-  /** A write that only a migration makes. */
+  /**
+   * A write that is sent only by a migration, which imports data from another journal or from an
+   * export.
+   */
   sealed interface ImportWrite extends Insertion
       permits ImportRequests.ImportSlice, ImportRequests.ImportHead {}
 
   /**
-   * A request for the stored state of projections. The layer above the store declares the kinds of
-   * this family and decides them. The writer only queues them, and commits their changes.
+   * A request that reads or changes the stored state of projections. The projection layer, which is
+   * built on top of the store, declares the kinds of this family and evaluates them. The writer
+   * only queues these requests and commits their changes.
    */
   non-sealed interface ProjectionRequest<R> extends EventRequest<R> {
     @Override
@@ -149,7 +195,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** A change of one projection. The writer runs the changes of a projection one at a time. */
+  /**
+   * A request that changes the stored state of one projection. The writer processes the changes of
+   * a projection one at a time.
+   */
   non-sealed interface ProjectionWrite<R> extends ProjectionRequest<R>, IdRequest<R> {
     String name();
 
@@ -164,15 +213,19 @@ public sealed interface EventRequest<R> {
     }
 
     /**
-     * The offsets that the write stores for instances, if it changes nothing else on which a {@link
-     * WaitingRead} depends. For any other write, all waiting reads of the view are decided again.
+     * Returns the offsets that this write stores for projection instances, provided that the write
+     * changes nothing else on which a {@link WaitingRead} depends. Otherwise, the result is empty,
+     * and the writer evaluates all waiting reads of the projection's view again.
      */
     default Optional<List<InstanceOffset>> movedOffsets() {
       return Optional.empty();
     }
   }
 
-  /** A read of one projection. It is no {@link IdRequest}, so it waits for no other request. */
+  /**
+   * A request that reads the stored state of one projection. It is not an {@link IdRequest}, so it
+   * is not queued behind other requests for the projection.
+   */
   interface ProjectionRead<R> extends ProjectionRequest<R> {
     String name();
 
@@ -188,13 +241,18 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * A linearizable read that the writer holds while its result names an obstacle, for at most
-   * {@link #holdMillis}. It fails with a {@link SequenceConflict} if too many are held.
+   * A linearizable read that waits for a projection, for example until the projection has reached
+   * an offset. While the result contains an {@link Obstacle} (a reason to keep waiting), the writer
+   * delays the reply and evaluates the read again later, for at most {@link #holdMillis}. The read
+   * fails with a {@link SequenceConflict} if too many reads are already waiting.
    */
   interface WaitingRead<R> extends ProjectionRead<R> {
     Optional<Obstacle> obstacleIn(R result);
 
-    /** The request for the next decision, which keeps what this result has looked up. */
+    /**
+     * Returns the request to use when the read is evaluated again. That request reuses the
+     * information that was already looked up for {@code result}.
+     */
     WaitingRead<R> continuing(R result);
 
     @Override
@@ -203,7 +261,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** A read of the stored data of a group, which waits for no other request. */
+  /**
+   * A request that reads stored data of an event group, such as a page of a query. It is not queued
+   * behind the requests of any entity.
+   */
   sealed interface GroupRead<R> extends EventRequest<R>
       permits ListIds,
           ListNamespaces,
@@ -213,7 +274,7 @@ public sealed interface EventRequest<R> {
           LocateEvent,
           FindDeletions,
           FindSharedRemoval {
-    /** Calls the method of {@code handler} for its kind. */
+    /** Calls the method of {@code handler} that corresponds to this kind of request. */
     R answerBy(RequestHandler.OfGroupRead handler);
 
     @Override
@@ -227,10 +288,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** A question that the writer answers from its memory. */
+  /** A request that the writer answers from its in-memory state. */
   sealed interface WriterRead<R> extends EventRequest<R>
       permits Watch, SweepRequests.ReadHeld, WaitRequests.WatchWaits {
-    /** Calls the method of {@code handler} for its kind. */
+    /** Calls the method of {@code handler} that corresponds to this kind of request. */
     R answerBy(RequestHandler.OfWriterRead handler);
 
     @Override
@@ -245,13 +306,18 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Stores all of the events or none. A repetition succeeds if the same writer has already stored
-   * these events. See {@link SizeLimit#EVENTS}.
+   * Appends events to an entity atomically: either all events are stored, or no event is. The
+   * request can be retried, because it also succeeds if the same events, with the same {@link
+   * EventRecord#writer}, are already stored. {@link SizeLimit#EVENTS} limits the size of the
+   * request.
    *
-   * @param expectedSequenceNr the highest sequence number that the id must have, or {@link #ANY}
-   * @param events at least one, with ascending sequence numbers above the highest; gaps are allowed
-   * @param importedOffsets empty, or the offset that each event has had in another journal. A
-   *     running query would miss such events
+   * @param expectedSequenceNr the highest sequence number that the entity must currently have, or
+   *     {@link #ANY}
+   * @param events at least one event. The sequence numbers must be ascending and above the entity's
+   *     highest sequence number, but may have gaps
+   * @param importedOffsets for a migration, the offset that each event had in the other journal,
+   *     and otherwise an empty list. These offsets are in the past, so a query that is already
+   *     running would miss the events
    */
   record Append(
       String persistenceId,
@@ -259,7 +325,10 @@ public sealed interface EventRequest<R> {
       List<EventRecord> events,
       List<Long> importedOffsets)
       implements Insertion {
-    /** Accepts any highest number below that of the first event, as a migration needs. */
+    /**
+     * The value of {@code expectedSequenceNr} that accepts any highest sequence number below that
+     * of the first event. A migration uses this value.
+     */
     public static final long ANY = -1;
 
     public Append(String persistenceId, long expectedSequenceNr, List<EventRecord> events) {
@@ -271,7 +340,11 @@ public sealed interface EventRequest<R> {
       return new Append(persistenceId, ANY, events, offsets);
     }
 
-    /** The offset of the event at an index, for which the group has reserved {@code assigned}. */
+    /**
+     * Returns the offset under which the event at {@code index} is stored. This is the event's
+     * imported offset if it has one, and otherwise {@code assigned}, which is the offset that the
+     * group has reserved for the event.
+     */
     public long offsetOf(int index, long assigned) {
       return importedOffsets.isEmpty()
           ? assigned
@@ -320,7 +393,7 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** Reads the highest sequence number and the revision. */
+  /** Reads an entity's highest sequence number and the revision of its durable state. */
   record Describe(String persistenceId) implements EntityRead<IdSummary> {
     @Override
     public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
@@ -329,8 +402,9 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Reads what a recovery begins with: the newest selected snapshot, and the events after it. The
-   * page ends before the first event above 32 KiB, so it may be empty although it has more.
+   * Reads the data with which an entity's recovery starts: the newest snapshot that matches the
+   * criteria, and the first page of the events after that snapshot. The page ends before the first
+   * event that is larger than 32 KiB, so the page may be empty even though more events follow.
    */
   record Recover(String persistenceId, SnapshotCriteria criteria)
       implements EntityRead<LoadedEntity>, Load {
@@ -340,7 +414,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** Reads a page of at most {@code max} events. Both bounds are inclusive. */
+  /**
+   * Reads one page of an entity's events, with at most {@code max} events. Both sequence number
+   * bounds are inclusive.
+   */
   record Replay(String persistenceId, long fromSequenceNr, long toSequenceNr, long max)
       implements EntityRead<EventPage>, Load {
     @Override
@@ -349,7 +426,7 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** Reads the newest selected snapshot. */
+  /** Reads the newest snapshot that matches the criteria. */
   record LoadSnapshot(String persistenceId, SnapshotCriteria criteria)
       implements EntityRead<Optional<SnapshotRecord>>, Load {
     @Override
@@ -359,11 +436,11 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Stores a snapshot, which may be larger than a Raft command. It replaces a snapshot with the
-   * same sequence number.
+   * Stores a snapshot, and replaces any existing snapshot with the same sequence number. The
+   * snapshot may be larger than the size limit of a Raft command.
    *
-   * @param requiredSequenceNr the id's events must have reached this number; 0 if they may be in
-   *     another journal
+   * @param requiredSequenceNr the sequence number that the entity's events must have reached, or 0
+   *     if the events may be stored in another journal
    */
   record SaveSnapshot(
       String persistenceId, SnapshotRecord snapshot, long requiredSequenceNr, long repairedAt)
@@ -383,7 +460,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** Deletes the selected snapshots. If it fails, it may have deleted some of them. */
+  /**
+   * Deletes the snapshots that match the criteria. The deletion is not atomic: if the request
+   * fails, some of the snapshots may have been deleted.
+   */
   record DeleteSnapshots(String persistenceId, SnapshotCriteria criteria, long repairedAt)
       implements Fenced<Done>, Housekeeping<Done> {
     public DeleteSnapshots(String persistenceId, SnapshotCriteria criteria) {
@@ -396,7 +476,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** Deletes the events up to and including a number. The highest sequence number stays. */
+  /**
+   * Deletes an entity's events up to and including {@code toSequenceNr}. The entity's highest
+   * sequence number does not change.
+   */
   record DeleteEvents(String persistenceId, long toSequenceNr, long repairedAt)
       implements Fenced<Done>, Housekeeping<Done> {
     public DeleteEvents(String persistenceId, long toSequenceNr) {
@@ -410,16 +493,22 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Deletes events, snapshots and durable state atomically, and leaves a tombstone. The deletion of
-   * an entity that exists uses up a sequence number, so that a writer with the old state in memory
-   * gets a {@link SequenceConflict}. The result is the new highest sequence number.
+   * Atomically deletes an entity's events, snapshots and durable state, and leaves a tombstone.
+   * Deleting an existing entity consumes one sequence number, so that an actor that still has the
+   * old state in memory fails with a {@link SequenceConflict} on its next write. The result is the
+   * new highest sequence number.
    *
-   * @param expectedVersion an {@link EntityInventory#version}, which also notices new snapshots and
-   *     states
-   * @param keepsState whether a durable state under the same id stays
-   * @param repairedAt unless it is {@link #UNFENCED}, a deletion of everything counts as a repair
-   * @param isRemoval whether projections that start later ignore the entity. It is true for {@code
-   *     delete-entity} and {@code erase}. A cleanup leaves a gap instead
+   * @param expectedSequenceNr the highest sequence number that the entity must have. It is checked
+   *     only if {@code expectedVersion} is empty
+   * @param expectedVersion the {@link EntityInventory#version} that the entity must have. Unlike
+   *     the sequence number, the version also detects new snapshots and durable states
+   * @param keepsState true to keep a durable state that has the same persistence id
+   * @param repairedAt see {@link Fenced#repairedAt}. If the value is not {@link #UNFENCED} and
+   *     {@code keepsState} is false, the deletion itself counts as a repair
+   * @param isRemoval true if projections that start later ignore the entity, as they do after
+   *     {@code delete-entity} and {@code erase}. If false, as for a cleanup, those projections
+   *     report the deleted events as a gap (events that were removed before the projection read
+   *     them)
    */
   record DeleteEntity(
       String persistenceId,
@@ -446,12 +535,16 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Deletes events or snapshots only while the entity has what it is to recover from instead.
-   * Otherwise it fails with a {@link SequenceConflict}. It may be repeated.
+   * Deletes either events or snapshots of an entity, but only if the data from which the entity is
+   * meant to recover afterwards still exists. Otherwise, the request fails with a {@link
+   * SequenceConflict}. The request can be retried.
    *
-   * @param snapshots those to delete; empty to delete the events before {@code firstKeptEvent}
-   * @param keptSnapshot must exist
-   * @param firstKeptEvent must not be deleted
+   * @param snapshots the criteria of the snapshots to delete, or empty to delete the events before
+   *     {@code firstKeptEvent} instead
+   * @param keptSnapshot the sequence number of a snapshot that must still exist, if recovery
+   *     depends on a snapshot
+   * @param firstKeptEvent the sequence number of the first event that recovery needs. This event
+   *     must not have been deleted
    */
   record Prune(
       String persistenceId,
@@ -467,11 +560,15 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Lets the numbers of deleted events, or of a deleted state, begin at 1 again. It deletes no
-   * payload: if one was written meanwhile, it fails with a {@link SequenceConflict}.
+   * Resets the sequence numbers of an entity whose events are all deleted, or the revision of a
+   * deleted durable state, so that numbering starts at 1 again. The request never deletes live
+   * data: if an event or a state has been written in the meantime, it fails with a {@link
+   * SequenceConflict}.
    *
-   * @param sequenceNr the highest one; 0 keeps it
-   * @param revision the stored one; 0 keeps it
+   * @param sequenceNr the highest sequence number that the entity must have, or 0 to leave the
+   *     sequence numbers unchanged
+   * @param revision the revision that the deleted state must have, or 0 to leave the revision
+   *     unchanged
    */
   record ResetNumbers(String persistenceId, long sequenceNr, long revision, long repairedAt)
       implements Fenced<Done>, Housekeeping<Done> {
@@ -486,9 +583,10 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Reads what an entity has stored, without payloads.
+   * Reads a summary of what an entity has stored, without payloads.
    *
-   * @param events those whose {@linkplain EntityInventory#lastOffsets feeds} are asked for
+   * @param events the range of events whose {@linkplain EntityInventory#lastOffsets feeds and
+   *     offsets} the result reports
    */
   record Inspect(String persistenceId, SequenceRange events)
       implements EntityRead<EntityInventory> {
@@ -508,13 +606,16 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Replaces the payload of an event atomically, and keeps all else of it. The request may be
-   * repeated. If it fails, it may have deleted snapshots.
+   * Atomically replaces the payload of an event, and keeps the event's other fields. The request
+   * can be retried. If the request fails, it may already have deleted snapshots.
    *
-   * @param expectedSha256 of the payload that it replaces: see {@link Payload#sha256}
-   * @param dropsSnapshots whether the snapshots that include the event are deleted first
-   * @param firstEvent these snapshots are only deleted while the event with this number is not
-   * @param keptSnapshot and only while this one exists
+   * @param expectedSha256 the hash that the existing payload must have; see {@link Payload#sha256}
+   * @param dropsSnapshots true to first delete the snapshots that include the event
+   * @param firstEvent the sequence number of the first event that recovery needs without those
+   *     snapshots. If snapshots must be deleted but this event has been deleted, the request fails
+   * @param keptSnapshot the sequence number of the earlier snapshot from which the entity will
+   *     recover, if any. If snapshots must be deleted but this snapshot no longer exists, the
+   *     request fails
    */
   record ReplaceEvent(
       String persistenceId,
@@ -543,9 +644,10 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Deletes an entity and also its tombstone, so that its sequence numbers begin at 1 again. The
-   * result is false if keys are left, and the request has to be repeated. It is for a migration
-   * that copies the id again, so it leaves no deletion marks.
+   * Deletes an entity including its tombstone, so that its sequence numbers start at 1 again. The
+   * result is false if some keys remain, in which case the request must be repeated. A migration
+   * uses this request before it copies the entity again, so the request leaves no {@link
+   * DeletionMark}s, which would tell projections that they have missed events.
    */
   record Purge(String persistenceId) implements Housekeeping<Boolean> {
     @Override
@@ -555,11 +657,12 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Puts a deleted entity back, atomically. Its sequence numbers are raised by that of the
-   * tombstone, and its events get new offsets.
+   * Atomically restores the data of a deleted entity. The restored sequence numbers are increased
+   * by the sequence number of the entity's tombstone, and the events are assigned new offsets.
    *
-   * @param expectedSequenceNr that of the tombstone; 0 if there is none
-   * @param history all events that the entity had kept, and its numbers
+   * @param expectedSequenceNr the sequence number of the tombstone, or 0 if there is no tombstone
+   * @param history all events that the entity had before the deletion, together with its sequence
+   *     numbers at that time
    */
   record Undelete(
       String persistenceId,
@@ -591,10 +694,12 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Removes keys that a deletion has left. The writer submits this request by itself, and a caller
-   * who waits for the projections repeats it.
+   * Removes keys that an earlier deletion has hidden but not yet removed from the database. The
+   * writer submits this request on its own. A caller that waits for the projections to process the
+   * deleted events also sends it repeatedly.
    *
-   * @param holds empty for what the group knows by itself
+   * @param holds the positions of the projections, which determine the deleted events that must be
+   *     retained. If empty, the group uses only the information that it has itself
    */
   record Sweep(String persistenceId, Optional<DeletionHolds> holds)
       implements Housekeeping<SweepRequests.Swept> {
@@ -608,7 +713,7 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** Reads the durable state. */
+  /** Reads the durable state of an entity. */
   record LoadState(String persistenceId) implements EntityRead<Optional<StateRecord>>, Load {
     @Override
     public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
@@ -617,10 +722,12 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Stores a durable state, which may be larger than a Raft command. Its revision must follow the
-   * stored one; the first is 1, except in a migration. The request may be repeated.
+   * Stores a durable state, which may be larger than the size limit of a Raft command. The state's
+   * revision must directly follow the stored revision. The first revision must be 1, except in a
+   * migration. The request can be retried.
    *
-   * @param importedOffset 0, or as in {@link Append}
+   * @param importedOffset for a migration, the offset that the state had in the other store, as in
+   *     {@link Append}, and otherwise 0
    */
   record SaveState(String persistenceId, StateRecord state, long importedOffset)
       implements Insertion {
@@ -649,7 +756,10 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** Replaces the durable state by a tombstone, by the rules of {@link SaveState}. */
+  /**
+   * Replaces the durable state with a tombstone. The rules for revisions and retries are those of
+   * {@link SaveState}.
+   */
   record DeleteState(String persistenceId, long revision, long writeId, long repairedAt)
       implements Fenced<Done> {
     public DeleteState(String persistenceId, long revision, long writeId) {
@@ -663,13 +773,16 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Lists persistence ids, tombstones included, ordered by slice and then by their UTF-8 bytes.
+   * Lists persistence ids, including the ids of deleted entities that have a tombstone. The ids are
+   * ordered by slice and then by their UTF-8 bytes.
    *
-   * @param slice the first slice
-   * @param lastSlice the last slice, in the same group
-   * @param prefix of the ids, such as {@code "Account|"}; empty for all ids
-   * @param after in the first slice, only the ids after this one are listed; empty for all
-   * @param limit a result with fewer ids is the last
+   * @param slice the first slice to list
+   * @param lastSlice the last slice to list, which must belong to the same event group
+   * @param prefix the prefix of the ids to list, such as {@code "Account|"}, or the empty string
+   *     for all ids
+   * @param after the id after which the listing starts in the first slice, or the empty string to
+   *     start at the beginning
+   * @param limit the maximum number of ids. A result with fewer ids is the last page
    */
   record ListIds(int slice, int lastSlice, String prefix, String after, int limit)
       implements GroupRead<List<IdSummary>> {
@@ -680,10 +793,12 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Lists the application's named namespaces that have a persistence id, even a deleted one.
+   * Lists the application's named namespaces that contain at least one persistence id, even if that
+   * entity is deleted. A namespace separates the persistence ids and tags of one tenant from those
+   * of other tenants.
    *
-   * @param slice the first slice
-   * @param lastSlice the last slice, in the same group
+   * @param slice the first slice to search
+   * @param lastSlice the last slice to search, which must belong to the same event group
    */
   record ListNamespaces(int slice, int lastSlice) implements GroupRead<List<String>> {
     @Override
@@ -693,11 +808,11 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Finds the offsets of a group that were assigned at or after a time. Times are microseconds
-   * since 1970.
+   * Finds the ranges of offsets that an event group assigned at or after the time {@code micros}.
+   * All times are in microseconds since 1970.
    *
    * @param slice any slice of the group
-   * @param presentMicros the latest time that it may be now
+   * @param presentMicros an upper bound for the current time
    * @param baselineStart see {@link ClusterClock.Moment#baselineStart}
    */
   record FindTime(
@@ -710,18 +825,27 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Reads a page of a feed: the entries with offsets above {@code after}, up to {@code to}. It is
-   * linearizable only if the group ends before {@code to}; otherwise it needs no quorum.
+   * Reads one page of a feed, which is the ordered sequence of entries that one query reads. The
+   * page contains entries whose offsets are above {@code after} and at most {@code to}.
+   *
+   * <p>If {@code to} is beyond the group's last offset, the read is linearizable, and the writer
+   * confirms its leadership with a quorum. Otherwise, no further entries can appear in the range,
+   * so no quorum is needed.
    *
    * @param slice any slice of the group
-   * @param numbers only for {@link Feed.Kind#EVENTS_BY_ID}
-   * @param seen the request fails with a {@link SequenceConflict} unless this offset is imported,
-   *     or belongs to the group's history
-   * @param maxBytes of the page. Its first entry may always have {@link FeedPage#MAX_BYTES}
-   * @param isForProjection whether the page has the deleted events that are held back, and tells of
-   *     a {@linkplain FeedPage#hasGap gap}
-   * @param removedTo the page of a projection lacks the entities that were removed up to this
-   *     offset, and has no gap because of them
+   * @param numbers the range of sequence numbers to read. It applies only to {@link
+   *     Feed.Kind#EVENTS_BY_ID}
+   * @param seen the offset from which the query has resumed. The request fails with a {@link
+   *     SequenceConflict} unless this offset was imported by a migration or belongs to the group's
+   *     history. For example, the offset of a write that a restore has discarded is rejected
+   * @param maxBytes the size limit of the page. Regardless of this limit, the first entry may have
+   *     up to {@link FeedPage#MAX_BYTES} bytes
+   * @param isForProjection true if the page includes deleted events that are retained for
+   *     projections, and reports a {@linkplain FeedPage#hasGap gap} if events have already been
+   *     removed
+   * @param removedTo for a projection, the offset up to which removals of whole entities are
+   *     ignored. The page omits the events of entities that were removed up to this offset, and
+   *     does not report them as a gap
    */
   record Fetch(
       int slice,
@@ -752,12 +876,15 @@ public sealed interface EventRequest<R> {
           slice, feed, numbers, seen, after, offset, maxBytes, isForProjection, removedTo);
     }
 
-    /** Reads to the end of the group. */
+    /** Creates a request that reads the feed from {@code after} up to the group's last offset. */
     public Fetch(int slice, Feed feed, long after) {
       this(slice, feed, SequenceRange.ALL, 0, after, Long.MAX_VALUE, FeedPage.MAX_BYTES);
     }
 
-    /** The request for the page that follows; empty after the last. */
+    /**
+     * Returns the request for the page that follows {@code page}, or empty if {@code page} is the
+     * last page.
+     */
     public Optional<Fetch> next(FeedPage page) {
       var bytes = Math.max(FeedPage.MAX_BYTES, page.nextBytes());
       var entries = page.entries();
@@ -777,18 +904,23 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Reads the progress of a group from its writer's memory. As the long poll of a node's live
-   * queries, it also returns their new entries.
+   * Reads the progress of an event group, such as its last offset and its watermark (the offset up
+   * to which the group will commit no further writes), from the writer's memory. A node also uses
+   * this request as the long poll for all its live queries, in which case the reply includes the
+   * new entries for those queries.
    *
    * @param slice any slice of the group
-   * @param after the result names the topics of the writes above this offset
-   * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. It advances the clocks, so it
-   *     must not be in the future
-   * @param waits whether the writer holds the request for a while. The result may still fall short.
-   *     Only a request that does not wait is linearizable
-   * @param subscriptions the feeds about which the result reports one by one
-   * @param isSelective whether the watch waits only for a write to the subscribed feeds. The result
-   *     then has no topics
+   * @param after the offset after which writes are reported. The result lists the topics of those
+   *     writes, which identify the feeds that may have new entries
+   * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. Waiting for a watermark
+   *     advances the clock from which the group assigns offsets, so the value must not be in the
+   *     future
+   * @param waits true if the writer delays the reply for a limited time until the condition in
+   *     {@code atLeast} is met. The reply may arrive before the condition is met. Only a request
+   *     that does not wait is linearizable
+   * @param subscriptions the feeds for which the result contains individual updates
+   * @param isSelective true if only a write to one of the subscribed feeds ends the wait. The
+   *     result then lists no topics
    */
   record Watch(
       int slice,
@@ -798,7 +930,10 @@ public sealed interface EventRequest<R> {
       List<FeedSubscription> subscriptions,
       boolean isSelective)
       implements WriterRead<GroupProgress> {
-    /** Waits for a write above {@code after}. The wait needs no quorum. */
+    /**
+     * The value of {@code atLeast} that waits for a write with an offset above {@code after},
+     * rather than for a watermark. Such a wait does not need a quorum.
+     */
     public static final long NEXT_WRITE = -1;
 
     public Watch(int slice, long after, long atLeast, boolean waits) {

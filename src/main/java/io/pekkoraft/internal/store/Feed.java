@@ -10,15 +10,25 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What a query reads: the entries of one kind and name, within a range of slices. They are ordered
- * by their offsets.
+ * Identifies a <em>feed</em>: the sequence of entries that a query reads, in the order of their
+ * offsets. An entry is an event, the latest change of a durable state, or a persistence id,
+ * depending on the {@link Kind}. An offset is the position of a write in the order of all writes to
+ * the event store (see {@link Offsets}).
  *
- * @param name the entity type, tag or persistence id; empty for {@link Kind#IDS} and {@link
- *     Kind#ALL_EVENTS}
- * @param maxSlice inclusive
+ * <p>A feed is limited to a range of Pekko's 1024 slices. For example, {@code
+ * eventsBySlices("Cart", 0, 511, offset)} reads the feed with the kind {@code EVENTS_BY_TYPE}, the
+ * name {@code Cart} and the slices 0 to 511. Projections also use feeds to record what each of
+ * their instances reads.
+ *
+ * @param name the entity type, tag or persistence id, qualified with its {@link Namespace}. For
+ *     {@link Kind#IDS} and {@link Kind#ALL_EVENTS}, the name is empty apart from the namespace
+ * @param maxSlice the last slice of the range, inclusive
  */
 public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
-  /** The names are part of requests. */
+  /**
+   * The kind of entries that a feed contains, and how they are selected. The names of the constants
+   * are sent in requests between nodes, so they must not be changed.
+   */
   public enum Kind {
     EVENTS_BY_TYPE,
     EVENTS_BY_TAG,
@@ -41,7 +51,7 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
     }
   }
 
-  /** A feed over all slices. */
+  /** Creates a feed that covers all slices. */
   public Feed(Kind kind, String name) {
     this(kind, name, 0, Slices.COUNT - 1);
   }
@@ -51,7 +61,10 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
   }
 
   /**
-   * Whether two feeds are likely to have entries in common. Different tags are taken to have none.
+   * Returns true if this feed and {@code other} are likely to have entries in common. Their slice
+   * ranges must overlap. Feeds of the same kind must also have the same name, so two different tags
+   * are assumed not to overlap, although an event can have both. Feeds of different kinds may
+   * overlap if they are in the same namespace, unless only one of the two contains durable states.
    */
   public boolean mayOverlap(Feed other) {
     var isSameData =
@@ -65,17 +78,23 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
     return minSlice == other.minSlice && maxSlice == other.maxSlice;
   }
 
-  /** Whether it is a query by slices, which the instances of a projection divide among them. */
+  /**
+   * Returns true if this feed belongs to a query by slices, such as {@code eventsBySlices}. The
+   * instances of a projection divide the slices of such a feed among themselves.
+   */
   public boolean isBySlices() {
     return kind == Kind.EVENTS_BY_TYPE || kind == Kind.STATES_BY_TYPE;
   }
 
-  /** The same kind and name, over all slices. */
+  /** Returns the feed that has the same kind and name as this feed, but covers all slices. */
   public Feed inAllSlices() {
     return new Feed(kind, name);
   }
 
-  /** The slices that it has in common with a feed of the same kind and name. */
+  /**
+   * Returns this feed, narrowed to the slices that {@code other} also covers. The result is empty
+   * if the two feeds differ in kind or name, or have no slice in common.
+   */
   public Optional<Feed> within(Feed other) {
     var min = Math.max(minSlice, other.minSlice);
     var max = Math.min(maxSlice, other.maxSlice);
@@ -84,7 +103,10 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
         : Optional.empty();
   }
 
-  /** The ranges of its slices that none of the others has, in ascending order. */
+  /**
+   * Returns the parts of this feed's slice range that no feed in {@code others} covers, in
+   * ascending order. Feeds with a different kind or name are ignored.
+   */
   public List<Feed> without(List<Feed> others) {
     var taken =
         others.stream()
@@ -105,7 +127,10 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
     return rest;
   }
 
-  /** The ranges of some feeds that none of the others has, each slice once. */
+  /**
+   * Returns the parts of {@code feeds} that no feed in {@code others} covers. If several of {@code
+   * feeds} have the same kind and name and share a slice, the result contains that slice only once.
+   */
   public static List<Feed> without(List<Feed> feeds, List<Feed> others) {
     var seen = new ArrayList<>(others);
     var rest = new ArrayList<Feed>();
@@ -121,24 +146,30 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
   }
 
   /**
-   * How far a projection has processed a feed.
+   * The position up to which a projection has processed a feed.
    *
-   * @param instance the key of the instance that reads the feed; empty if none does
-   * @param offset up to which all entries are processed: 0 before the first, and empty if the
-   *     stored offset is no {@code Sequence}
+   * @param instance the key of the projection instance that reads the feed, or empty if no instance
+   *     reads it
+   * @param offset the offset up to which all entries have been processed. It is 0 before the first
+   *     entry, and empty if the stored offset is not a {@code Sequence}
    */
   public record Position(Feed feed, Optional<String> instance, OptionalLong offset) {
-    /** An offset that this store has not given out proves no progress. */
+    /**
+     * Returns the offset up to which the feed is known to be processed. If the stored offset is not
+     * a {@code Sequence}, the result is 0, because an offset that this store did not assign proves
+     * no progress.
+     */
     public long processedTo() {
       return offset.orElse(0);
     }
   }
 
   /**
-   * A range of slices that one instance of a projection owns.
+   * The part of a feed that one instance of a projection owns: a range of slices, and the offset up
+   * to which those slices have already been processed, for example by their previous owner.
    *
-   * @param after all its entries up to this offset are processed, even if the offset of the
-   *     instance is lower
+   * @param after the offset up to which all entries of these slices have been processed, even if
+   *     the instance's own offset is lower
    */
   public record Share(Feed feed, long after) {
     public Share atLeast(long offset) {

@@ -4,26 +4,37 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Consecutive entries of a feed in one group.
+ * One page of consecutive entries of a {@link Feed}, as read from one event group (a Raft group
+ * that stores some of the slices). It is the result of an {@link EventRequest.Fetch}.
  *
- * @param readTo the feed has no further entries up to here
- * @param end the group's last offset when the page was read
- * @param nextBytes the size of the entry that did not fit, or 0
- * @param hasGap only for a projection: whether an event after the start of the page was swept, on
- *     this page or a later one
+ * @param readTo the offset up to which the feed has been read. The group has no further entries of
+ *     the feed up to this offset, so the next page starts after it
+ * @param end the offset of the group's last write at the time when the page was read
+ * @param nextBytes the size of the next entry if that entry did not fit into the page, and
+ *     otherwise 0
+ * @param hasGap true if an event of the feed after the start of this page has been deleted and
+ *     swept (physically removed), so that the reader will miss it. The event may belong to this
+ *     page or to a later page. The flag is set only for the request of a projection
  */
 public record FeedPage(List<Entry> entries, long readTo, long end, int nextBytes, boolean hasGap) {
-  /** A larger entry is returned only to a request that has room for it. */
+  /**
+   * The usual maximum size of a page, in bytes. An entry that is larger is returned only if the
+   * request explicitly allows enough bytes for it.
+   */
   public static final int MAX_BYTES = 256 << 10;
 
-  /** An estimate of the objects of one entry. */
+  /**
+   * The estimated heap size of the objects that make up one entry, in bytes, not counting its
+   * strings and payload bytes.
+   */
   public static final int ENTRY_OVERHEAD_BYTES = 320;
 
   /**
-   * An event, the last change of a durable state, or a persistence id.
+   * One entry of a feed: an event, the latest change of a durable state, or a persistence id.
    *
-   * @param number the sequence number or revision
-   * @param payload empty for a deleted state, and for an id
+   * @param number the sequence number of the event, or the revision of the durable state
+   * @param payload the serialized event or state. It is empty for a deleted state, and for an entry
+   *     that only lists a persistence id
    */
   public record Entry(
       long offset,
@@ -55,7 +66,7 @@ public record FeedPage(List<Entry> entries, long readTo, long end, int nextBytes
           Optional.empty());
     }
 
-    /** An estimate of its size on the heap. */
+    /** Returns the estimated size of this entry on the heap, in bytes. */
     public int bytes() {
       return ENTRY_OVERHEAD_BYTES
           + persistenceId.length()

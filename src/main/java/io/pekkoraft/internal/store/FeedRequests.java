@@ -7,17 +7,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The reads that tell a consumer of a feed where it stands: what is left to read, where an event
- * is, and which events were removed before the consumer read them. These reads use only the indexes
- * of the events, so they belong to the store, although projections are their only users.
+ * The requests with which the consumer of a {@link Feed} finds out which entries it still has to
+ * read, where an event is located, and which events were removed before the consumer read them.
+ * Projections are the only users of these requests. They are nevertheless part of the store,
+ * because they read only the store's own data about events.
+ *
+ * <p>The store removes events in two steps. A deletion only hides the events, and a background
+ * <em>sweep</em> later removes their keys. If events are swept before a projection has read them,
+ * the projection has a <em>gap</em>. A <em>removal</em> is the deletion of a whole entity by the
+ * command {@code delete-entity} or {@code erase}. A projection that starts after a removal ignores
+ * the entity, so the removal is not a gap for that projection.
  */
 public final class FeedRequests {
   private FeedRequests() {}
 
   /**
-   * Finds the last of the needed events that a group has swept, for each feed.
+   * A request that finds, for each feed in {@code needed}, the last needed event that an event
+   * group has already swept. Any such event means that the projection has a gap.
    *
-   * @param slice any slice of the group
+   * @param slice any slice of the group to ask
    */
   public record FindDeletions(int slice, List<NeededEvents> needed, boolean mayBeStale)
       implements GroupRead<List<SweptEvent>> {
@@ -28,11 +36,12 @@ public final class FeedRequests {
   }
 
   /**
-   * Asks whether an entity that was removed within a range of offsets had events with one tag, and
-   * also events with any of some other tags. In doubt, the answer is true.
+   * A request that asks whether any entity that was removed within a range of offsets had events
+   * with the tag {@code tag}, and also events with at least one of {@code otherTags}. If the group
+   * cannot determine this with a limited number of reads, the answer is true.
    *
-   * @param slice any slice of the group
-   * @param after exclusive
+   * @param slice any slice of the group to ask
+   * @param after the lower bound for the offset of the removal, exclusive
    */
   public record FindSharedRemoval(int slice, Feed tag, List<Feed> otherTags, long after, long upTo)
       implements GroupRead<Boolean> {
@@ -43,9 +52,10 @@ public final class FeedRequests {
   }
 
   /**
-   * Finds a group's part of a {@link SourceBacklog}.
+   * A request that finds one event group's part of a {@link SourceBacklog}: the entries that a
+   * projection still has to process.
    *
-   * @param slice any slice of the group
+   * @param slice any slice of the group to ask
    */
   public record FindBacklog(int slice, List<Position> positions, long upTo, boolean mayBeStale)
       implements GroupRead<SourceBacklog> {
@@ -55,7 +65,10 @@ public final class FeedRequests {
     }
   }
 
-  /** Finds the feeds of an event, and its place in them. */
+  /**
+   * A request that finds the offset and the tags of an event. They determine which feeds contain
+   * the event, and at which position.
+   */
   public record LocateEvent(String persistenceId, long sequenceNr)
       implements GroupRead<EventPlace> {
     @Override
@@ -70,37 +83,53 @@ public final class FeedRequests {
   }
 
   /**
+   * The result of {@link LocateEvent}: the position of an event in the feeds.
+   *
    * @param highest the highest sequence number of the entity
-   * @param offset of the event; of the group's last write if the event is gone
-   * @param tags empty if the event is gone, or its number was never used
-   * @param hasSweptEvents whether the store has removed any event of the entity
+   * @param offset the offset of the event, or the offset of the group's last write if the event is
+   *     not stored
+   * @param tags the tags of the event. The optional is empty if the event has been swept, or if its
+   *     sequence number was never used
+   * @param hasSweptEvents true if the store has swept any event of the entity
    */
   public record EventPlace(
       long highest, long offset, Optional<List<String>> tags, boolean hasSweptEvents) {}
 
   /**
-   * The events of a feed that a projection has yet to read. It has a gap if any of them is swept.
+   * Describes the events of a feed that a projection still has to read. If any of these events has
+   * been swept (physically removed after its deletion), the projection has a gap.
    *
-   * @param after the projection has processed the events up to this offset
-   * @param acceptedTo the projection does without the events up to this offset, except those of
-   *     entities that were removed later
-   * @param removedTo the projection ignores the entities that were removed up to this offset
+   * @param after the offset up to which the projection has processed the events
+   * @param acceptedTo the offset up to which the application or an operator has accepted that
+   *     events are missing. This does not cover the events of entities that were removed after this
+   *     offset
+   * @param removedTo the projection ignores all entities that were removed as a whole at or before
+   *     this offset
    */
   public record NeededEvents(Feed feed, long after, long acceptedTo, long removedTo) {
-    /** A value of {@code removedTo} for a projection that will start in the future. */
+    /**
+     * The value of {@code removedTo} that ignores all removed entities. It is used for a projection
+     * that has not started yet, and will therefore start after all removals so far.
+     */
     public static final long ALL_REMOVALS = Long.MAX_VALUE;
 
-    /** All events above an offset. */
+    /** Creates a value that stands for all events of the feed above the offset {@code after}. */
     public NeededEvents(Feed feed, long after) {
       this(feed, after, 0, 0);
     }
 
-    /** Of the events that no removal has deleted, those above this offset are needed. */
+    /**
+     * Returns the offset above which a swept event counts as a gap. This bound applies to events
+     * that were not deleted by the removal of their whole entity.
+     */
     public long lowestGap() {
       return Math.max(after, acceptedTo);
     }
 
-    /** Only a removal above this offset can have deleted a needed event. */
+    /**
+     * Returns the offset above which the removal of a whole entity can cause a gap. A removal at or
+     * below this offset cannot have deleted a needed event.
+     */
     public long lowestRemoval() {
       return Math.max(lowestGap(), removedTo);
     }
@@ -115,10 +144,11 @@ public final class FeedRequests {
   }
 
   /**
-   * An event that is no longer stored.
+   * A deleted event that has been swept, which means that it is no longer stored.
    *
-   * @param feed narrowed to the event's slice
-   * @param removedAt see {@link DeletionMark#removedAt}
+   * @param feed the feed that contained the event, narrowed to the event's slice
+   * @param removedAt the offset at which the event's whole entity was removed, or 0 if the event
+   *     was deleted in another way. See {@link DeletionMark#removedAt}
    */
   public record SweptEvent(Feed feed, long offset, long removedAt) {
     public static SweptEvent of(Feed feed, DeletionMark mark) {

@@ -4,15 +4,21 @@ import io.pekkoraft.internal.store.EventRequest.Fetch;
 import java.util.Optional;
 
 /**
- * Names the feed of one live query in a {@link EventRequest.Watch}. Without it, the writer would
- * answer the watch after every write, and the query would need a second request to fetch its
- * events. With it, a query for slices 0 to 511 is not woken by an event in slice 700, and gets an
- * event in slice 300 with the reply.
+ * Identifies the feed of one live query in an {@link EventRequest.Watch}. A watch is the long poll
+ * with which a node waits for new writes. It is answered by the <em>writer</em>, the actor that
+ * serves the requests of an event group on the leader's node.
  *
- * @param topic the hash of the feed's topic
- * @param maxSlice inclusive
+ * <p>Without subscriptions, the writer would answer the watch after every write, and the query
+ * would need a second request to fetch its events. With a subscription, a query for the slices 0 to
+ * 511 is not woken by an event in slice 700, and it receives an event in slice 300 directly in the
+ * reply.
+ *
+ * @param topic the hash of the feed's {@code FeedTopic}, which identifies the kind and name of the
+ *     feed
+ * @param maxSlice the last slice of the feed, inclusive
  * @param fetch the request that the query would send after a write to its feed. The writer executes
- *     it up to the last offset in its reply. Empty if the query could not use the page
+ *     this request up to the last offset in its reply. It is empty if the query could not use the
+ *     resulting page
  */
 public record FeedSubscription(int topic, int minSlice, int maxSlice, Optional<Fetch> fetch) {
   public boolean contains(int slice) {
@@ -20,11 +26,12 @@ public record FeedSubscription(int topic, int minSlice, int maxSlice, Optional<F
   }
 
   /**
-   * What the reply to a watch says about one subscription.
+   * The part of the reply to a watch that concerns one subscription.
    *
-   * @param hasChanged false only if no write after the watch's offset has added to the feed
-   * @param page the result of the subscription's fetch. If it is empty although the feed has
-   *     changed, the query sends its own fetch
+   * @param hasChanged true if the feed may have new entries. It is false only if no write after the
+   *     watch's offset has added an entry to the feed
+   * @param page the result of the subscription's fetch request. If the page is absent although the
+   *     feed has changed, the query must send its own fetch request
    */
   public record Update(boolean hasChanged, Optional<FeedPage> page) {}
 }

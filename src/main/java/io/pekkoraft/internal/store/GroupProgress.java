@@ -4,22 +4,28 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A group's reply to a reader that asks whether there are new events ({@link EventRequest.Watch}).
- * A query merges the events of all groups by offset, so it must also know which offsets can no
- * longer appear. For example, with a last offset of 80 and a watermark of 100, the reader fetches
- * this group's events up to 80, and may then deliver those of other groups up to 100.
+ * The reply of an event group to a reader that asks whether there are new events ({@link
+ * EventRequest.Watch}). It comes from the group's <em>writer</em>, the actor that serves requests
+ * on the leader's node.
  *
- * @param watermark the group will commit no further write at or below this offset
- * @param lastOffset the offset of the last committed write; at most the watermark
- * @param lastBatch a replica that has applied the batch with this number has all committed writes
- * @param boundary where a finite query can end without delivering only some events of an atomic
- *     write: at or soon after the offset that the reader has waited for. Valid once the watermark
- *     has reached that offset
- * @param topics hashes of the tags, entity types and ids that were written after the reader's
- *     offset, so that only their queries fetch. Absent if the writer does not remember them: then
- *     all queries fetch. Also absent after a selective watch
- * @param updates one for each of the watch's subscriptions, in their order; or none, and then the
- *     topics apply to the subscribed feeds too
+ * <p>A query merges the events of all groups by offset, so it must also know which offsets can no
+ * longer appear. The <em>watermark</em> provides this. For example, if the last offset is 80 and
+ * the watermark is 100, the reader fetches this group's events up to 80, and may then deliver the
+ * events of other groups up to 100.
+ *
+ * @param watermark the offset at or below which the group will commit no further write
+ * @param lastOffset the offset of the last committed write. It is at most the watermark
+ * @param lastBatch the number of a batch of writes. A replica that has applied this batch contains
+ *     all committed writes
+ * @param boundary an offset at which a finite query can stop without delivering only some of the
+ *     events of an atomic write. It is equal to or shortly after the offset for which the reader
+ *     has waited, and is valid once the watermark has reached the awaited offset
+ * @param topics the hashes of the tags, entity types and persistence ids that were written after
+ *     the reader's offset, so that only the affected queries need to fetch. It is absent if the
+ *     writer no longer remembers these writes, in which case all queries must fetch. It is also
+ *     absent in the reply to a selective watch, which waits only for its subscribed feeds
+ * @param updates one update for each subscription of the watch, in the order of the subscriptions.
+ *     If the list is empty, {@code topics} also applies to the subscribed feeds
  */
 public record GroupProgress(
     long watermark,

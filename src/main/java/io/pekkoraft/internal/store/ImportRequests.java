@@ -4,26 +4,34 @@ import io.pekkoraft.internal.store.EventRequest.ImportWrite;
 import java.util.List;
 
 /**
- * The requests with which a migration stores what no request of an application can. Each may be
- * repeated.
+ * The requests that only the migration tool sends when it copies data into the event store. They
+ * store information from the source that no request of an application can set, such as the sequence
+ * numbers of events that were already deleted. Each request is idempotent, so it can safely be
+ * retried.
  */
 public final class ImportRequests {
   private ImportRequests() {}
 
-  /** The offsets above {@code after}, up to {@code to}. */
+  /** The range of offsets from {@code after} (exclusive) to {@code to} (inclusive). */
   public record OffsetRange(long after, long to) {}
 
   /**
-   * Lets a slice continue the order of the store that an export comes from. It must precede the
-   * events and states that keep their offsets from there.
+   * A request that lets one slice continue the offset history of the <em>source store</em>, the
+   * event store from which an export was taken. Queries and projections can then resume from the
+   * offsets that they had reached in the source store. The request must be sent before any event or
+   * durable state that keeps its offset from the source store.
    *
-   * @param lastOffset of that store. Queries may resume from offsets up to it, and all later writes
-   *     get higher ones, whatever the clocks say
-   * @param deletionMarks of this slice; they are added
-   * @param refusedOffsets of this slice, which that store has refused, as it had lost their writes
-   * @param gapSet identifies all gaps of the slice, which may need several requests. Those of
-   *     another set, as of an earlier import, no longer count
-   * @param gaps offsets that this slice has never had in the exported history; they don't overlap
+   * @param lastOffset the last offset of the source store. Queries may resume from offsets up to
+   *     this value, and all later writes are assigned higher offsets, regardless of the clocks
+   * @param deletionMarks the records of events of this slice that the source store has removed.
+   *     They are added to the existing records
+   * @param refusedOffsets the offsets of this slice from which the source store has rejected
+   *     queries, because it had lost the writes with those offsets
+   * @param gapSet a number that identifies the complete set of gaps of this slice, which may be
+   *     spread over several requests. Gaps that were stored with a different number, for example by
+   *     an earlier import, no longer apply
+   * @param gaps ranges of offsets that no write of this slice has had in the exported history. The
+   *     ranges do not overlap
    */
   public record ImportSlice(
       int slice,
@@ -33,7 +41,10 @@ public final class ImportRequests {
       int gapSet,
       List<OffsetRange> gaps)
       implements ImportWrite {
-    /** No application has such an id. It only lets the requests of a slice run one at a time. */
+    /**
+     * Returns a reserved persistence id that no application can use. Its only purpose is to make
+     * the requests for one slice run one at a time.
+     */
     @Override
     public String persistenceId() {
       return "@:slice/" + slice;
@@ -46,13 +57,16 @@ public final class ImportRequests {
   }
 
   /**
-   * Sets the numbers of an id that has no data yet. Its highest sequence number becomes {@code
-   * deletedTo}.
+   * A request that sets the head record (the sequence numbers) of a persistence id that has no data
+   * yet. The highest sequence number of the id becomes {@code deletedTo}.
    *
-   * @param deletedTo the events up to this number are deleted
-   * @param erasedAt the number that the last deletion of the whole entity has used up, or 0
-   * @param firstOffset at which queries list the id; 0 for that of the next event
-   * @param exists false for a tombstone
+   * @param deletedTo the sequence number up to which the events are deleted
+   * @param erasedAt the sequence number that was used up by the last deletion of the whole entity,
+   *     or 0 if there was no such deletion
+   * @param firstOffset the offset at which queries for persistence ids list this id, or 0 to use
+   *     the offset of the id's next event
+   * @param exists false if the entity has been deleted as a whole, so that only its tombstone is
+   *     imported
    */
   public record ImportHead(
       String persistenceId, long deletedTo, long erasedAt, long firstOffset, boolean exists)

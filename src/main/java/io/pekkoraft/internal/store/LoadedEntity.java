@@ -3,8 +3,11 @@ package io.pekkoraft.internal.store;
 import java.util.Optional;
 
 /**
- * The newest selected snapshot of a persistence id, and the first page of the events after it.
+ * The data with which the recovery of an entity starts, as returned for an {@link
+ * EventRequest.Recover}: the newest snapshot that matches the selection criteria, and the first
+ * page of the events after that snapshot.
  *
- * @param repairedAt see {@link EntityInventory#repairedAt}
+ * @param repairedAt the offset of the last repair or reset of the entity, or 0. See {@link
+ *     EntityInventory#repairedAt}
  */
 public record LoadedEntity(Optional<SnapshotRecord> snapshot, EventPage page, long repairedAt) {}

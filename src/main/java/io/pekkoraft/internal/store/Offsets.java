@@ -4,24 +4,32 @@ import io.pekkoraft.internal.core.common.util.Slices;
 import java.time.Duration;
 
 /**
- * The positions in the one order over all groups. Each write has at least one offset, and each
- * event its own. The layout is part of the format on disk:
+ * Creates and interprets <em>offsets</em>. An offset is the position of a write in the single order
+ * of all writes to the event store, across all event groups. Queries deliver their entries in this
+ * order, and can resume from an offset. Each write has at least one offset, and each event has its
+ * own offset.
+ *
+ * <p>The bit layout is part of the format on disk:
  *
  * <pre>
  * bits
- *  51  microseconds since 2025, by a hybrid logical clock
- *  10  the slice of the write, which makes the offset unique and names its group
- *   2  all set; a query numbers the parts of a split event here
+ *  51  microseconds since 2025, from a hybrid logical clock
+ *  10  the slice of the write, which makes the offset unique and identifies its group
+ *   2  all set; a query uses them to number the parts of a split event
  * </pre>
  *
- * <p>Offsets only order: their microseconds may be any time ahead. Offsets below {@link
- * #IMPORT_LIMIT} come from another journal, and have no such fields.
+ * <p>An event is <em>split</em> if an event adapter turns it into several events when it is read.
+ *
+ * <p>Offsets only define an order. Their microseconds may be arbitrarily far ahead of the actual
+ * time of the write. Offsets below {@link #IMPORT_LIMIT} are <em>imported</em>: they were assigned
+ * by another journal from which the data was migrated, and do not have this layout.
  */
 public final class Offsets {
   public static final long IMPORT_LIMIT = 1L << 53;
 
   /**
-   * Offsets that are far ahead of the time stay ahead by a multiple of this: see {@code
+   * The step size of the clock bias, in microseconds. If the offsets are far ahead of the actual
+   * time, for example after a clock fault, they stay ahead by a multiple of this value. See {@code
    * HybridClock}.
    */
   public static final long BIAS_STEP_MICROS = 20_000_000;
@@ -31,7 +39,10 @@ public final class Offsets {
   private static final int TIME_SHIFT = 12;
   private static final int ALL_PARTS = 3;
 
-  /** In 2095. A wall clock beyond it counts as standing still, so that no offset overflows. */
+  /**
+   * The latest time that is converted to an offset, in microseconds since 1970. It is in the year
+   * 2095. Any later time is treated as this time, so that an offset cannot overflow.
+   */
   private static final long MAX_MICROS = EPOCH_MICROS + (63L << 45);
 
   private static final long RESERVED_MICROS = Duration.ofDays(30).toMillis() * 1000;
@@ -39,21 +50,28 @@ public final class Offsets {
   private Offsets() {}
 
   /**
-   * The highest offset of a microsecond.
+   * Returns the highest offset that belongs to the given microsecond.
    *
-   * @param micros since 1970
+   * @param micros the time in microseconds since 1970
    */
   public static long at(long micros) {
     var time = Math.max(EPOCH_MICROS, Math.min(micros, MAX_MICROS)) - EPOCH_MICROS;
     return Math.max(IMPORT_LIMIT, ((time + 1) << TIME_SHIFT) - 1);
   }
 
-  /** The microsecond of an offset that is not imported, since 1970. It is not its write's time. */
+  /**
+   * Returns the time field of an offset, in microseconds since 1970. The offset must not be an
+   * imported offset. The result is not necessarily the time of the write, because offsets may run
+   * ahead of the clock.
+   */
   public static long microsOf(long offset) {
     return EPOCH_MICROS + (offset >> TIME_SHIFT);
   }
 
-  /** The offset of a slice in the microsecond after that of {@code floor}. */
+  /**
+   * Returns the offset for the given slice in the microsecond that follows the microsecond of
+   * {@code floor}. The result is higher than {@code floor}.
+   */
   public static long next(long floor, int slice) {
     return ((Math.max(floor, IMPORT_LIMIT) >> TIME_SHIFT) + 1) << TIME_SHIFT
         | (long) slice << SLICE_SHIFT
@@ -61,9 +79,10 @@ public final class Offsets {
   }
 
   /**
-   * The offset after which a store continues an exported history. The old store may have run on,
-   * and a projection may have kept one of its later offsets. The new store never assigns those of
-   * the next 30 days, so it can refuse them.
+   * Returns the offset after which a new store starts to assign offsets if it has imported an
+   * export that ends at {@code exportedTo}. The old store may have kept running after the export,
+   * and a projection may have stored one of its later offsets. The new store therefore skips the
+   * offsets of the following 30 days, so that it can recognize and reject such an offset.
    */
   public static long reservedAfter(long exportedTo) {
     return isImported(exportedTo)
@@ -75,16 +94,21 @@ public final class Offsets {
     return (int) ((offset >> SLICE_SHIFT) % Slices.COUNT);
   }
 
-  /** Also true for 0, the position before all entries. */
+  /**
+   * Returns true if the offset was assigned by another journal, which is the case below {@link
+   * #IMPORT_LIMIT}. It also returns true for 0, the position before all entries.
+   */
   public static boolean isImported(long offset) {
     return offset < IMPORT_LIMIT;
   }
 
   /**
-   * The offset of one of the parts into which an adapter splits an event. Where the bits do not
-   * suffice, it is an earlier one: a resumed query then repeats parts, and loses none.
+   * Returns the offset of one of the parts into which an event adapter splits an event. The last
+   * part has the offset of the event itself. If there are too many parts for the two bits, or if
+   * the offset is imported, a part may be given an earlier offset instead of a unique one. A query
+   * that resumes from such an offset repeats some parts, but does not lose any.
    *
-   * @param part from 0
+   * @param part the index of the part, starting at 0
    */
   public static long ofPart(long offset, int part, int parts) {
     if (part == parts - 1) {
@@ -93,19 +117,26 @@ public final class Offsets {
     return isImported(offset) ? offset - 1 : Math.min(offset - ALL_PARTS + part, offset - 1);
   }
 
-  /** The offset of the event to which a part belongs. */
+  /**
+   * Returns the offset of the whole event, given the offset of one of the parts into which an event
+   * adapter has split the event.
+   */
   public static long ofWhole(long offset) {
     return isImported(offset) ? offset : offset | ALL_PARTS;
   }
 
   /**
-   * How many parts of the event at {@code offset} a query skips that begins after {@code start}.
+   * Returns the number of parts of the split event at {@code offset} that a query must skip if it
+   * resumes after the offset {@code start}.
    */
   public static int partsUpTo(long start, long offset) {
     return start < offset && ofWhole(start) == offset ? (int) (start & ALL_PARTS) + 1 : 0;
   }
 
-  /** The offset of another slice in the same microsecond. An imported offset stays as it is. */
+  /**
+   * Returns the offset that has the same microsecond as {@code offset}, but belongs to the given
+   * slice. An imported offset is returned unchanged.
+   */
   public static long inSlice(long offset, int slice) {
     return isImported(offset)
         ? offset
@@ -113,13 +144,21 @@ public final class Offsets {
   }
 
   /**
-   * Whether an offset comes from another journal, or an event store may have given it to the id.
+   * Returns true if an imported write of the persistence id may keep this offset. The offset must
+   * be positive, and must either come from another journal or contain the slice of the id, as it
+   * does if an event store assigned it to that id.
    */
   public static boolean isImportable(long offset, String persistenceId) {
     return offset >= 1 && offset == inSlice(offset, Slices.sliceOf(persistenceId));
   }
 
-  /** Queries end at the last offset that the group has assigned, and would miss a higher one. */
+  /**
+   * Returns {@code imported} after checking that it is below the offset that the group has assigned
+   * to the write. Queries read only up to the last offset that the group has assigned, so they
+   * would miss an entry with a higher offset.
+   *
+   * @throws SequenceConflict if {@code imported} is not below {@code assigned}
+   */
   static long requireBelow(long imported, long assigned) {
     if (imported >= assigned) {
       throw new SequenceConflict("The imported offset " + imported + " is ahead of the store.");

@@ -4,9 +4,12 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Sha256;
 import java.util.HexFormat;
 
-/** A value as Pekko Serialization has written it. */
+/**
+ * A value of the application, such as an event, a snapshot or a durable state, in the form in which
+ * Pekko Serialization has serialized it. The event store keeps all application data as payloads.
+ */
 public record Payload(int serializerId, String manifest, Bytes bytes) {
-  /** The SHA-256 hash of the bytes, in hexadecimal digits. */
+  /** Returns the SHA-256 hash of the serialized bytes, as hexadecimal digits. */
   public String sha256() {
     var digest = Sha256.newDigest();
     digest.update(bytes.buffer());

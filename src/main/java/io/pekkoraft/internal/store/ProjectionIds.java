@@ -3,21 +3,32 @@ package io.pekkoraft.internal.store;
 import java.util.Optional;
 
 /**
- * The persistence ids that the store reserves for projections. The writer uses such an id to route,
- * order and sweep the changes of a projection in the same way as those of an entity.
+ * Maps the names of projections to persistence ids that the event store reserves for them. With
+ * such an id, the store can route, order and clean up the changes of a projection in the same way
+ * as the changes of an entity. For example, the projection {@code carts} has the id
+ * {@code @:projection/carts}.
  */
 public final class ProjectionIds {
-  /** No namespace qualifies a name like this, so it is no persistence id of an application. */
+  /**
+   * The prefix of all reserved ids. No {@code Namespace} produces a qualified name with this
+   * prefix, so a reserved id cannot collide with a persistence id of the application.
+   */
   private static final String ID_PREFIX = "@:projection/";
 
   private ProjectionIds() {}
 
-  /** The id that gives a projection its slice, and lets its writes run one at a time. */
+  /**
+   * Returns the reserved persistence id of a projection. The id determines the slice in which the
+   * projection is stored, and makes the writes of the projection run one at a time.
+   */
   public static String idOf(String name) {
     return ID_PREFIX + name;
   }
 
-  /** The projection that an id stands for, if any. */
+  /**
+   * Returns the name of the projection for which a persistence id is reserved, or empty if the id
+   * does not belong to a projection.
+   */
   public static Optional<String> nameOf(String persistenceId) {
     return persistenceId.startsWith(ID_PREFIX)
         ? Optional.of(persistenceId.substring(ID_PREFIX.length()))

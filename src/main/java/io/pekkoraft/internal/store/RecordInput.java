@@ -12,8 +12,9 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Reads what {@link RecordOutput} has written. Each method throws a {@link RuntimeException} if the
- * record ends too early.
+ * Reads the fields of a binary record that {@link RecordOutput} has written. A record contains no
+ * field names or types, so the caller must read the fields in the order in which they were written.
+ * A method throws a {@link RuntimeException} if the record is too short.
  */
 public final class RecordInput {
   private final ByteBuffer buffer;
@@ -45,7 +46,10 @@ public final class RecordInput {
     return number() != 0;
   }
 
-  /** The result shares the record's array. */
+  /**
+   * Reads a length-prefixed sequence of bytes. The bytes are not copied, so the result shares the
+   * array of the record.
+   */
   public Bytes bytes() {
     var size = integer();
     var start = Objects.checkFromIndexSize(buffer.position(), size, buffer.limit());
@@ -79,7 +83,10 @@ public final class RecordInput {
         number(), number(), text(), payload(), text(), optional(RecordInput::payload), tags());
   }
 
-  /** {@link Set#copyOf} would build a hash table even for one tag. */
+  /**
+   * Reads the tags of an event. A single tag is handled separately, because {@link Set#copyOf}
+   * would build a hash table even for one element.
+   */
   private Set<String> tags() {
     var tags = list(RecordInput::text);
     return tags.size() == 1 ? Set.of(tags.get(0)) : Set.copyOf(tags);

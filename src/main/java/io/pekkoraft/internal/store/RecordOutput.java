@@ -10,20 +10,33 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.apache.pekko.util.ByteString;
 
-/** Writes the fields of a record, for the disk or the network. {@link RecordInput} reads them. */
+/**
+ * Writes the fields of a record in the compact binary format that the event store uses on disk and
+ * between nodes. The record contains no field names or types, so {@link RecordInput} must read the
+ * fields in the same order.
+ */
 public final class RecordOutput {
   private static final int SPARE_BYTES = 64;
 
-  /** Larger values are not copied until the record is used. */
+  /**
+   * The size of the largest value that is copied into the buffer, in bytes. A larger value is only
+   * referenced, and is not copied until the finished record is used.
+   */
   private static final int MAX_COPIED_BYTES = 64 << 10;
 
-  /** What precedes {@link #array}. */
+  /**
+   * The part of the record that precedes the bytes in {@link #array}. It is empty until a large
+   * value is written.
+   */
   private ByteString before = ByteString.emptyByteString();
 
   private byte[] array = new byte[SPARE_BYTES];
   private int size;
 
-  /** Writes an unsigned LEB128 number: 7 bits in each byte, the lowest first. */
+  /**
+   * Writes a number in the unsigned LEB128 encoding, which stores 7 bits in each byte, starting
+   * with the lowest bits.
+   */
   public RecordOutput number(long value) {
     reserve(10);
     var rest = value;
@@ -53,7 +66,7 @@ public final class RecordOutput {
     return this;
   }
 
-  /** Writes the fields of another record. */
+  /** Appends all fields that have been written to {@code other}. */
   public RecordOutput append(RecordOutput other) {
     if (!other.before.isEmpty()) {
       before = toByteString().concat(other.before);
@@ -70,8 +83,11 @@ public final class RecordOutput {
   }
 
   /**
-   * @throws CommandRefused if the text has an unpaired surrogate. UTF-8 writes each as '?', so
-   *     different persistence ids would share their keys
+   * Encodes a text as UTF-8.
+   *
+   * @throws CommandRefused if the text contains an unpaired surrogate. Java encodes every unpaired
+   *     surrogate as '?', so different persistence ids would otherwise be stored under the same
+   *     keys
    */
   public static byte[] utf8(String text) {
     var bytes = text.getBytes(UTF_8);
@@ -122,7 +138,10 @@ public final class RecordOutput {
     return before.isEmpty() ? Arrays.copyOf(array, size) : toByteString().toArrayUnsafe();
   }
 
-  /** The result shares the arrays of large values. */
+  /**
+   * Returns the record as a {@code ByteString}. Large values are not copied, so the result shares
+   * their arrays.
+   */
   public ByteString toByteString() {
     return before.concat(ByteString.fromArrayUnsafe(Arrays.copyOf(array, size)));
   }

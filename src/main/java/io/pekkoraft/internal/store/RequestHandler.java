@@ -42,16 +42,19 @@ import io.pekkoraft.internal.store.WaitRequests.WatchWaits;
 import java.util.List;
 
 /**
- * Serves the {@link EventRequest}s. It has a method for each family of requests, and a nested
- * interface with a method for each kind of that family. The kinds of {@link ProjectionRequest} have
- * their visitors in the layer above.
+ * A visitor for {@link EventRequest}s, which the code that serves the requests of the event store
+ * implements. The requests are divided into four families. This interface has one method for each
+ * family, and the nested interfaces have one method for each kind of request in a family. The
+ * visitors for the kinds of {@link ProjectionRequest} are in the projection layer, which is built
+ * on top of the store.
  *
- * <p>This is the visitor pattern. Java 17 can't check that a chain of {@code instanceof} covers a
- * sealed type, but it does check these interfaces. To add a kind, declare its record in one of the
- * families, and follow the compiler's errors: the record needs a method here, and the family's
- * handler needs a rule. Then add the kind to {@code RequestFormat}, whose test fails until you do.
+ * <p>The visitor pattern is used because Java 17 cannot check that a chain of {@code instanceof}
+ * tests covers a sealed type, but it does check that these interfaces are fully implemented. To add
+ * a kind of request, declare its record in one of the families and follow the compiler errors: the
+ * record needs a method here, and the family's handler needs an implementation of that method. Then
+ * add the kind to {@code RequestFormat}, whose test fails until you do.
  *
- * @param <T> what the handler makes of a request
+ * @param <T> the type of the result that the handler produces for a request
  */
 public interface RequestHandler<T> {
   T entityRequest(EntityRequest<?> request);
@@ -62,7 +65,10 @@ public interface RequestHandler<T> {
 
   T writerRead(WriterRead<?> request);
 
-  /** Decides each kind of {@link EntityRequest}. */
+  /**
+   * A visitor with one method for each kind of {@link EntityRequest}, which reads or changes one
+   * entity.
+   */
   interface OfEntity<T> {
     T append(Append request);
 
@@ -107,7 +113,10 @@ public interface RequestHandler<T> {
     T importHead(ImportHead request);
   }
 
-  /** Answers each kind of {@link GroupRead}. */
+  /**
+   * A visitor with one method for each kind of {@link GroupRead}, which reads the stored data of an
+   * event group.
+   */
   interface OfGroupRead {
     List<IdSummary> listIds(ListIds request);
 
@@ -126,7 +135,10 @@ public interface RequestHandler<T> {
     boolean findSharedRemoval(FindSharedRemoval request);
   }
 
-  /** Answers each kind of {@link WriterRead}. */
+  /**
+   * A visitor with one method for each kind of {@link WriterRead}, which the group's writer actor
+   * answers from its memory.
+   */
   interface OfWriterRead {
     GroupProgress watch(Watch request);
 

@@ -6,14 +6,21 @@ import io.pekkoraft.internal.store.EventRequest.Insertion;
 import java.util.List;
 
 /**
- * The node incarnation that a request comes from.
+ * Identifies the node incarnation (one run of a node) that has sent a request to the event store.
  *
- * @param uid its uid in Pekko Cluster
- * @param evicted the uids of the incarnations that the group must fence before it serves the
- *     request
+ * <p>When a node is evicted from the cluster, its entities are restarted on other nodes, although
+ * the evicted node may still be running. The event groups therefore <em>fence</em> the evicted
+ * incarnation, which means that they reject its requests.
+ *
+ * @param uid the uid of the sending node in Pekko Cluster
+ * @param evicted the uids of the evicted incarnations that the group must fence before it serves
+ *     the request
  */
 public record RequestSender(long uid, List<Long> evicted) {
-  /** For a node without a cluster, and for the group's leader itself. It is never fenced. */
+  /**
+   * The sender for a node that runs without a cluster, and for requests that the group's leader
+   * issues itself. This sender is never fenced.
+   */
   public static final RequestSender LOCAL = new RequestSender(0, List.of());
 
   public RequestSender {
@@ -28,8 +35,10 @@ public record RequestSender(long uid, List<Long> evicted) {
   }
 
   /**
-   * The reads of a recovery carry the evictions that their node knows, because the leader's node
-   * may not know them yet. Insertions follow a recovery, so they need none.
+   * Returns the sender to attach to a request. A request for one persistence id, such as a read
+   * during an entity's recovery, carries the evictions that the sending node knows about, because
+   * the leader's node may not have learned of them yet. An {@code Insertion} does not need to carry
+   * them, because it follows the recovery of its entity.
    */
   public static RequestSender of(EventRequest<?> request, long uid, List<Eviction> known) {
     var carriesEvictions = request instanceof IdRequest && !(request instanceof Insertion);

@@ -1,15 +1,21 @@
 package io.pekkoraft.internal.store;
 
 /**
- * A request was based on an outdated sequence number or revision, because another writer has
- * changed or deleted the entity. The request had no effect.
+ * Signals that a request to the event store was based on an outdated sequence number or revision,
+ * typically because another actor or a tool has changed or deleted the entity in the meantime. The
+ * request had no effect.
  */
 public final class SequenceConflict extends RuntimeException {
   public SequenceConflict(String message) {
     super(message, null, false, false);
   }
 
-  /** Refuses a write that relies on events which the store no longer has. */
+  /**
+   * Checks that the stored events of an entity reach the sequence number on which a write relies.
+   *
+   * @throws SequenceConflict if {@code highest} is below {@code required}, which means that the
+   *     store no longer has the later events
+   */
   public static void requireReached(String persistenceId, long highest, long required) {
     if (highest < required) {
       throw new SequenceConflict(

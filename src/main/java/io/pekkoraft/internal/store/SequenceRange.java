@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store;
 
-/** Sequence numbers of one persistence id. Both bounds are inclusive. */
+/** A range of sequence numbers of one persistence id. Both bounds are inclusive. */
 public record SequenceRange(long from, long to) {
   public static final SequenceRange ALL = new SequenceRange(1, Long.MAX_VALUE);
 

@@ -7,21 +7,32 @@ import io.pekkoraft.internal.store.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 
 /**
- * The largest writes. Pekko's serializers need a value in memory as a whole, and so does the
- * leader.
+ * The maximum sizes of the different kinds of writes to the event store. The limits exist because
+ * Pekko's serializers and the leader's node must each hold a complete value in memory.
  */
 public enum SizeLimit {
-  /** The events with their keys and index entries. The group's other writes wait behind them. */
+  /**
+   * The limit for one atomic write of events, including their keys and index entries. The other
+   * writes of the event group have to wait while such a write is replicated.
+   */
   EVENTS(32, "An atomic write", "Persist fewer or smaller events at once."),
   STATE(32, "A durable state", "Divide the entity into smaller ones."),
-  /** The keys that a handler reads for one envelope, and its rows with their index entries. */
+  /**
+   * The limit for the change that a view's handler makes for one envelope. It counts the keys that
+   * the handler reads, and the rows that the handler writes together with their index entries.
+   */
   VIEW_CHANGE(32, "The change of a view", "Change fewer rows for one envelope."),
-  /** One batch must be able to delete all pieces, with 23 bytes for each. */
+  /**
+   * The limit for one snapshot. A large snapshot is stored in pieces, and a single batch must be
+   * able to delete all of the pieces, which takes 23 bytes for each piece.
+   */
   SNAPSHOT(72, "A snapshot", "Divide the entity into smaller ones."),
-  /** Any request between nodes. */
+  /** The limit for any request that is sent between nodes. */
   REQUEST(73, "A write", "Persist less at once.");
 
-  /** Of a persistence id or a tag in UTF-8, with its namespace. */
+  /**
+   * The maximum length of a persistence id or a tag, in UTF-8 bytes and including its namespace.
+   */
   public static final int MAX_NAME_BYTES = 4096;
 
   private final int mebibytes;
@@ -35,7 +46,10 @@ public enum SizeLimit {
   }
 
   /**
-   * @throws CommandRefused if the payloads of a request alone exceed their limit
+   * Checks the total size of the payloads in a request that adds data. Keys and index entries are
+   * not counted, so a request that passes this check may still be rejected later.
+   *
+   * @throws CommandRefused if the payloads alone exceed the limit for this kind of request
    */
   public static void check(EventRequest<?> request) {
     if (request instanceof Insertion write) {
@@ -52,6 +66,8 @@ public enum SizeLimit {
   }
 
   /**
+   * Checks a size against this limit.
+   *
    * @throws CommandRefused if {@code size}, in bytes, exceeds this limit
    */
   public void require(long size) {

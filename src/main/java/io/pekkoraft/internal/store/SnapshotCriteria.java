@@ -1,6 +1,9 @@
 package io.pekkoraft.internal.store;
 
-/** Selects snapshots, like Pekko's {@code SnapshotSelectionCriteria}. All bounds are inclusive. */
+/**
+ * Selects snapshots by sequence number and timestamp, like Pekko's {@code
+ * SnapshotSelectionCriteria}. All bounds are inclusive.
+ */
 public record SnapshotCriteria(
     long minSequenceNr, long maxSequenceNr, long minTimestamp, long maxTimestamp) {
   public static final SnapshotCriteria ALL = upTo(Long.MAX_VALUE);

@@ -3,9 +3,11 @@ package io.pekkoraft.internal.store;
 import java.util.Optional;
 
 /**
- * The state of an entity after the event with {@code sequenceNr}.
+ * A serialized snapshot, which contains the state of an entity after the event with the number
+ * {@code sequenceNr}.
  *
- * @param timestamp in milliseconds since 1970. In a request, 0 stands for the time of the write
+ * @param timestamp the time of the snapshot, in milliseconds since 1970. In a request, 0 means that
+ *     the store uses the time of the write
  */
 public record SnapshotRecord(
     long sequenceNr, long timestamp, Payload payload, Optional<Payload> metadata) {

@@ -4,35 +4,45 @@ import io.pekkoraft.internal.store.Feed.Position;
 import java.util.List;
 
 /**
- * What a projection has still to process.
+ * The entries that a projection still has to process in the feeds that it reads, up to a
+ * <em>target</em> offset. A {@link Feed} is the sequence of entries of one query, and a {@link
+ * Position} is the offset that the projection has reached in a feed.
  *
- * <p>Comparing offsets does not tell that. If the last event with a tag has offset 80, the instance
- * for that tag stays at 80, although the store goes on to 900. So each group looks into its index
- * for an entry between the position and the target.
+ * <p>Comparing the projection's offset with the last offset of the store does not show whether the
+ * projection is behind. For example, if the last event with a tag has the offset 80, the projection
+ * instance for that tag stays at 80, although the store may have reached 900. Therefore each event
+ * group searches its index for an entry between the position and the target.
  *
- * @param end the highest offset of the groups that were asked. For the target {@link #NOW}, it
- *     follows all writes that were acknowledged before the call, so later calls can use it instead
- * @param waiting for each position that is behind, its first unprocessed entry in each group
+ * @param end the highest offset of the groups that were asked. If the target was {@link #NOW}, this
+ *     offset covers all writes that were acknowledged before the call, so later calls can use it as
+ *     a fixed target
+ * @param waiting for each position that is behind, the first unprocessed entry in each group
  */
 public record SourceBacklog(long end, List<Waiting> waiting) {
-  /** The target that stands for the end of the source. */
+  /** The target offset that stands for the current end of the feeds. */
   public static final long NOW = Long.MAX_VALUE;
 
   /**
-   * The first entry behind a position.
+   * Describes the first entry in one group that a projection has not yet processed after a
+   * position.
    *
-   * @param timestamp of its write, in milliseconds since 1970. It is 0 if that is unknown, and if
-   *     the search has given up among the entries of other slices
-   * @param lastOffset the position stays behind until it has reached this offset, unless entries
-   *     are removed. It is that of the last entry up to the target, or lower if the search has
-   *     given up
+   * @param timestamp the time at which the entry was written, in milliseconds since 1970. It is 0
+   *     if the time is unknown, or if the search stopped early because it had passed too many
+   *     entries of other slices
+   * @param lastOffset an offset that the position must reach before it can be up to date, unless
+   *     entries are removed. It is the offset of the last entry up to the target, or a lower offset
+   *     if the search stopped early
    */
   public record Waiting(Position position, long timestamp, long lastOffset) {}
 
   /**
-   * The last offset that counts for a position. A durable state moves to a new offset with each
-   * change. If it moves from 5 to 9 before the projection has read it, nothing is left up to the
-   * target 7, and yet the projection lacks it. So all entries of such a feed count.
+   * Returns the highest offset that counts toward the backlog of a position. This is {@code upTo}
+   * for a feed of events, and {@link #NOW} for a feed of durable states.
+   *
+   * <p>A durable state moves to a new offset with each change. Suppose that a state moves from
+   * offset 5 to 9 before the projection has read it. No entry is then left up to the target 7,
+   * although the projection has not processed the state. Therefore all entries of such a feed
+   * count.
    */
   public static long targetOf(Position position, long upTo) {
     return position.feed().isOfStates() ? NOW : upTo;
@@ -44,7 +54,7 @@ public record SourceBacklog(long end, List<Waiting> waiting) {
         parts.stream().flatMap(part -> part.waiting.stream()).toList());
   }
 
-  /** Whether everything up to the target is processed. */
+  /** Returns true if the projection has processed all entries up to the target offset. */
   public boolean isEmpty() {
     return waiting.isEmpty();
   }

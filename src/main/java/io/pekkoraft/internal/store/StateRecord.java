@@ -3,20 +3,29 @@ package io.pekkoraft.internal.store;
 import java.util.Optional;
 
 /**
- * A durable state.
+ * One revision of a durable state in serialized form, or the tombstone of a deleted state.
  *
- * @param revision at least 1
- * @param timestamp in milliseconds since 1970. In a request, 0 stands for the time of the write
- * @param writeId tells a repeated write from another one. Its upper 32 bits identify the actor
- *     system that writes
- * @param payload empty if this revision has deleted the state
- * @param tag empty if there is none. A deletion keeps the tag of the state that it deletes
+ * @param revision the revision, which is at least 1
+ * @param timestamp the time of the write, in milliseconds since 1970. In a request, 0 means that
+ *     the store fills in the time
+ * @param writeId identifies the write, so that the store can distinguish a retry from a different
+ *     write of the same revision. The upper 32 bits identify the actor system that writes
+ * @param payload the serialized state, or empty if this revision deleted the state
+ * @param tag the tag of the state, or an empty string if it has no tag. A deletion keeps the tag of
+ *     the deleted state
  */
 public record StateRecord(
     long revision, long timestamp, long writeId, Optional<Payload> payload, String tag) {
-  /** Of a write by a tool. No actor can take over its revision. */
+  /**
+   * The write id of an administrative write, such as a deletion by a cleanup tool. An actor may
+   * normally overwrite its own deletion with a state of the same revision, but it cannot overwrite
+   * a deletion that has this write id.
+   */
   public static final long ADMIN_WRITE_ID = 0;
 
-  /** Of each state that a migration writes. Such a state may begin at any revision. */
+  /**
+   * The write id of every state that a migration writes. With this write id, the first stored
+   * revision of a state may be any number instead of 1.
+   */
   public static final long MIGRATION_WRITE_ID = 1;
 }

@@ -4,29 +4,40 @@ import io.pekkoraft.internal.store.EventRequest.WriterRead;
 import java.util.List;
 
 /**
- * What the writer tells about the deletions that wait for projections: see {@link DeletionHolds}.
+ * The requests and results that report on deleted events which are retained for projections.
+ *
+ * <p>A deletion only hides events from their entity. A background <em>sweep</em> removes their keys
+ * later, once all projections have processed the events. Until then the events are <em>held
+ * back</em>, and the projections that still need them are their <em>holders</em>. {@link
+ * DeletionHolds} has the rules. The sweep is run by the <em>writer</em>, the actor that serves the
+ * requests of an event group on the leader's node.
  */
 public final class SweepRequests {
   private SweepRequests() {}
 
   /**
-   * What a sweep has left of one persistence id.
+   * The result of a sweep of one persistence id, which reports whether any deleted data is still
+   * stored.
    *
-   * @param isComplete whether no deleted data has keys any more, and no projection has yet to learn
-   *     that the durable state was deleted
-   * @param holders the projections for which it waits; none if it only needs further batches
+   * @param isComplete true if the keys of all deleted data have been removed, and no projection
+   *     still has to process the deletion of the durable state
+   * @param holders the projections for which the sweep is waiting. The list is empty if the sweep
+   *     is complete, or if it only needs further batches to finish
    */
   public record Swept(boolean isComplete, List<String> holders) {
     public static final Swept COMPLETE = new Swept(true, List.of());
   }
 
   /**
-   * Reads what a group holds back, from its writer's memory.
+   * A request that reads which deleted events an event group retains for projections. The group's
+   * writer answers from its memory.
    *
-   * @param slice any slice of the group
-   * @param awaitedTo the caller waits for the deletions up to this offset, so the writer looks at
-   *     them now. With 0, the reply may be stale and needs no quorum
-   * @param isForced whether these deletions no longer wait for projections
+   * @param slice any slice of the group to ask
+   * @param awaitedTo the offset up to which the caller is waiting for deletions to be swept, which
+   *     makes the writer examine those deletions without delay. If it is 0, the reply may be stale
+   *     and does not need a quorum
+   * @param isForced true if the deletions up to {@code awaitedTo} must be swept without waiting for
+   *     projections
    */
   public record ReadHeld(int slice, long awaitedTo, boolean isForced) implements WriterRead<Held> {
     @Override
@@ -41,16 +52,19 @@ public final class SweepRequests {
   }
 
   /**
-   * @param sweptTo the deletions up to this offset hold no event back
-   * @param holders as the writer has last counted them
+   * The result of {@link ReadHeld}: the deleted events that an event group retains for projections.
+   *
+   * @param sweptTo an offset such that no deletion at or below it still has retained events
+   * @param holders the projections for which events are retained, as of the writer's last count
    */
   public record Held(long sweptTo, List<Holder> holders) {}
 
   /**
-   * The deleted events that wait for one projection.
+   * A summary of the deleted events that are retained for one projection.
    *
-   * @param events also those of the same entities that only wait behind these
-   * @param sinceMillis the time of the oldest deletion, since 1970
+   * @param events the number of retained events. It includes deleted events that the projection
+   *     does not need, but that cannot be swept before an earlier retained event of the same entity
+   * @param sinceMillis the time of the oldest of these deletions, in milliseconds since 1970
    */
   public record Holder(String projection, long events, long sinceMillis) {
     public Holder plus(Holder other) {

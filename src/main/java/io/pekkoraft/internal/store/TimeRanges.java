@@ -3,15 +3,19 @@ package io.pekkoraft.internal.store;
 import java.util.List;
 
 /**
- * The offsets of a group that were assigned at or after a time.
+ * The offsets that one event group assigned at or after a given time. This is the result of an
+ * {@link EventRequest.FindTime}, which a query sends if it starts from a time instead of an offset.
+ * The offsets may form several ranges, because clocks can be set back.
  *
- * @param ranges disjoint and ascending
- * @param end the group's last offset. Later ones are assigned after the request has begun
- * @param importedTo the offsets up to it were assigned elsewhere, so the ranges do not date them
- * @param undeleted all offsets at which older events were put back, in any order
+ * @param ranges the ranges of offsets, which are disjoint and in ascending order
+ * @param end the last offset of the group. Any higher offset is assigned after the request was sent
+ * @param importedTo the offset up to which the offsets were assigned by another journal or store.
+ *     The ranges say nothing about the times of those offsets
+ * @param undeleted all ranges of offsets at which older events were restored by undeleting their
+ *     entity, in any order
  */
 public record TimeRanges(List<Range> ranges, long end, long importedTo, List<Range> undeleted) {
-  /** The offsets above {@code after}, up to {@code to}. */
+  /** The range of offsets from {@code after} (exclusive) to {@code to} (inclusive). */
   public record Range(long after, long to) {}
 
   public boolean contains(long offset) {

@@ -5,28 +5,38 @@ import io.pekkoraft.internal.store.EventRequest.WriterRead;
 import java.util.Optional;
 
 /**
- * What a writer knows about the readers that wait for a view. The writer holds their requests, but
- * it does not know the rules of views: see {@link EventRequest.WaitingRead}.
+ * The types that support readers which wait for a view to catch up. A view is a read model that a
+ * projection maintains in the event store.
+ *
+ * <p>The <em>writer</em>, which is the actor that serves the requests of an event group on the
+ * leader's node, holds the request of such a reader until it can be answered. The writer does not
+ * know the rules of views, so these types give it just enough information to decide when to
+ * evaluate a request again. See {@link EventRequest.WaitingRead}.
  */
 public final class WaitRequests {
   private WaitRequests() {}
 
-  /** An offset of one instance of a projection, in one generation of that projection. */
+  /**
+   * An offset of one instance of a projection, within one build of that projection. A build
+   * consists of the projection's offsets and rows since it was created or since a rebuild started.
+   */
   public record InstanceOffset(long buildNumber, String instance, long offset) {}
 
   /**
-   * The reason why a reader has to wait.
+   * The reason why a reader has to wait for a view.
    *
-   * @param text sentences for the message of a timeout
-   * @param asOf the last offset of the data in which the reason was found
-   * @param awaited the offset that an instance must commit before the answer can change. It is
-   *     empty if no ordinary commit can help, for example because the instance has not started
+   * @param text a description in full sentences, for the error message if the wait times out
+   * @param asOf the last offset of the stored data in which the reason was found
+   * @param awaited the offset that a projection instance must commit before the answer can change.
+   *     It is empty if no ordinary commit can help, for example because the instance has not
+   *     started
    */
   public record Obstacle(String text, long asOf, Optional<InstanceOffset> awaited) {}
 
   /**
-   * The long poll by which an instance of a view learns that it should commit without delay. The
-   * result is true as soon as a reader waits for the view, and false after a while without one.
+   * A long poll with which a projection instance of the named view learns that a reader is waiting,
+   * and that it should therefore commit without delay. The result is true as soon as a reader waits
+   * for the view, or false if no reader has arrived after some time.
    */
   public record WatchWaits(String name) implements WriterRead<Boolean> {
     @Override

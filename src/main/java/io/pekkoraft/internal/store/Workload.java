@@ -5,18 +5,26 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The kinds of requests that do not wait for each other. Each has its own window to a leader, its
- * own limits in the writer, and its own reader threads.
+ * The classes of requests to the event store that are isolated from each other, so that, for
+ * example, a burst of entity recoveries or queries does not delay small writes. Each workload has
+ * its own limit for the requests in flight to a leader, its own queue limits on the leader's node,
+ * and its own reader threads.
  */
 public enum Workload {
-  /** What the command of a running entity waits for. */
+  /** Small writes, for which the command of a running entity typically waits. */
   WRITE,
-  /** A write that takes too long to encode at once on a thread that also runs peers. */
+  /**
+   * Writes that are so large that encoding them in one step would block a thread that also runs
+   * Raft peers for too long.
+   */
   LARGE_WRITE,
   RECOVERY,
   QUERY,
   DELETION,
-  /** Rows by their keys. Like a scan, it may wait for a large change of its view. */
+  /**
+   * Reads of the rows of a view by their keys. Like a scan, such a read may have to wait while a
+   * large change is applied to the view.
+   */
   VIEW_LOOKUP,
   VIEW_SCAN;
 
@@ -27,12 +35,16 @@ public enum Workload {
     return bytes > MAX_SMALL_BYTES || events > MAX_SMALL_EVENTS ? LARGE_WRITE : WRITE;
   }
 
-  /** The threads that read the store. Each workload but the small writes gets half of the cores. */
+  /**
+   * Returns the number of threads that read the store for this workload. Small writes have two
+   * threads per core. Every other workload has one thread per two cores, but at least 2. No
+   * workload has more than 16 threads.
+   */
   public int readerThreads(int cores) {
     return Math.min(16, this == WRITE ? 2 * cores : Math.max(2, cores / 2));
   }
 
-  /** Creates a value for each workload. */
+  /** Returns a map that has one value for each workload, created by {@code create}. */
   public static <T> Map<Workload, T> each(Function<Workload, T> create) {
     var all = new EnumMap<Workload, T>(Workload.class);
     for (var workload : values()) {

@@ -1,10 +1,12 @@
 /**
- * The requests and values of the replicated event store: events, snapshots and durable states, by
- * persistence id. Payloads are already serialized, so no application code runs in writers or
- * replicas. The plugins for Pekko Persistence share these requests, and thus one data format.
+ * The requests and values of the replicated event store, which stores events, snapshots and durable
+ * states by persistence id. Payloads are already serialized, so no application code runs in the
+ * replicas or in the writer (the actor on a group's leader node that validates requests and
+ * proposes their changes). All Pekko Persistence plugins of this library use these requests, and
+ * therefore share one data format.
  *
- * <p>Projections also keep their state in the store, but they are a layer above it. The store only
- * knows the family {@code EventRequest.ProjectionRequest}, and leaves its kinds to {@code
- * ProjectionDecider} and {@code ProjectionProtocol}.
+ * <p>Projections also keep their state in the store, but they are a layer above it. The store
+ * defines only the request family {@code EventRequest.ProjectionRequest}. The individual kinds of
+ * projection requests are handled by {@code ProjectionDecider} and {@code ProjectionProtocol}.
  */
 package io.pekkoraft.internal.store;

@@ -9,22 +9,36 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The calls of one {@link Workload} to one group, and the window that bounds those in flight. Small
- * writes leave together in a list; any other request is a list of its own.
+ * Queues the requests of one {@link Workload} that this node sends to one event group, and limits
+ * how many of them are in flight. A {@link WriterClient} has one queue for each workload.
+ *
+ * <p>Requests are sent in <em>lists</em>. Several small writes share a list, whereas any other
+ * request forms a list of its own. The <em>window</em> is the maximum number of lists and bytes in
+ * flight. While the window is full, further requests wait in this queue.
  */
 final class CallQueue {
-  // A list of writes, and its errors, fit one frame.
+  // The maximum number of requests and payload bytes in a list of small writes. The limits ensure
+  // that a list fits into one frame of the transport, as does a reply with an error for every
+  // request.
   static final int MAX_LIST_CALLS = 256;
   static final int MAX_LIST_BYTES = 128 << 10;
 
-  /** A list ends at its latest deadline, so a call may time out this much too late. */
+  /**
+   * The maximum time by which a request may exceed its deadline. A list times out at the latest
+   * deadline of its requests, so only requests with similar deadlines share a list.
+   */
   static final Duration TOLERANCE = Duration.ofMillis(100);
 
-  // The window of a node for each workload. The groups share it.
+  // The maximum number of lists and bytes that a node has in flight for each workload. These limits
+  // are divided evenly among the event groups.
   private static final int NODE_LISTS = 1024;
   private static final int NODE_BYTES = 16 << 20;
 
-  /** Small writes queue behind these bytes on the connection. A larger write travels alone. */
+  /**
+   * The maximum number of bytes of large writes that a node has in flight. The limit is low,
+   * because small writes queue behind these bytes on the connection. A write that exceeds the limit
+   * is still sent, but no further large write to its group follows until it has completed.
+   */
   private static final int NODE_LARGE_WRITE_BYTES = 2 << 20;
 
   private final String group;
@@ -35,7 +49,10 @@ final class CallQueue {
   private int listsInFlight;
   private long bytesInFlight;
 
-  /** After a failure, so that an overloaded leader does not get the same requests at once. */
+  /**
+   * True from a failed list until the client's next timer tick. No list is sent during this time,
+   * so that an overloaded leader does not immediately receive the same requests again.
+   */
   private boolean isPaused;
 
   CallQueue(Workload workload, String group, int groups) {
@@ -54,12 +71,17 @@ final class CallQueue {
     return waiting.isEmpty();
   }
 
-  /** The calls of the next list; none while the window is full. */
+  /**
+   * Removes and returns the requests for the next list, and counts them as in flight. Expired
+   * requests are failed instead of being returned. The result is empty if no request is waiting, if
+   * the queue is paused, or if the window is full.
+   */
   List<StoreRequest<?>> takeList(long now) {
     if (waiting.isEmpty() || isPaused || listsInFlight >= maxLists || bytesInFlight >= maxBytes) {
       return List.of();
     }
-    // The first call always fits, or one that exceeds the window could never leave.
+    // Always accept the first request, because a request that exceeds the size limits could
+    // otherwise never be sent.
     var list = new ArrayList<StoreRequest<?>>();
     var bytes = 0L;
     while (!waiting.isEmpty() && (list.isEmpty() || fits(waiting.getFirst(), list, bytes))) {
@@ -80,13 +102,21 @@ final class CallQueue {
         && Math.abs(next.deadlineNanos - list.get(0).deadlineNanos) <= TOLERANCE.toNanos() / 2;
   }
 
-  /** A watch waits at the writer for events, so idle readers would fill the window. */
+  /**
+   * Returns true if the list counts toward the limit on lists in flight. A long poll, such as a
+   * watch for new events, does not count. It waits at the writer, so idle readers would otherwise
+   * fill the window.
+   */
   private static boolean countsAsInFlight(List<StoreRequest<?>> list) {
     return !list.isEmpty() && !list.get(0).request.waits();
   }
 
   /**
-   * @param unserved those of the list that are to be sent again, before all others
+   * Records that a list is no longer in flight. If any of its requests must be retried, the queue
+   * pauses until {@link #resume} is called.
+   *
+   * @param unserved the requests of the list that must be sent again. They are put at the front of
+   *     the queue
    */
   void ended(List<StoreRequest<?>> list, List<StoreRequest<?>> unserved) {
     listsInFlight -= countsAsInFlight(list) ? 1 : 0;

@@ -19,30 +19,40 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/** The event store as any node uses it. Thread-safe. */
+/**
+ * The interface through which any node sends requests to the event store. The store is divided into
+ * <em>event groups</em>, which are Raft groups that each store a range of Pekko's slices. The
+ * client delivers each request to the leader of the group that stores the request's slice.
+ * Implementations are thread-safe.
+ */
 public interface EventClient {
 
-  /** The event groups, which never change. */
+  /** Returns the assignment of slices to event groups, which never changes. */
   GroupLayout layout();
 
   /**
-   * Executes a request at the leader of its group. The request is repeated until the timeout, also
-   * after an unknown outcome, so an attempt may take effect twice or late. Requests that are under
-   * way at the same time have no order.
+   * Executes a request at the leader of its event group. The request is retried until the timeout
+   * expires, even after an attempt whose outcome is unknown, so it may take effect twice or late.
+   * Concurrent requests may be executed in any order.
    *
-   * @return fails with {@code OutcomeUnknown} if the request may have taken effect. After a {@code
-   *     SequenceConflict} or another {@code RaftException}, it has not. Callbacks must not block
+   * @return the result of the request. The stage fails with {@code OutcomeUnknown} if the request
+   *     may have taken effect. If it fails with a {@code SequenceConflict} or any other {@code
+   *     RaftException}, the request has not taken effect. Callbacks on the stage must not block
    */
   <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout);
 
   /**
-   * Runs {@code reader} on this node's own replica of a request's group, and sends no message. The
-   * replica has only committed changes, but may be any number of them behind the leader.
+   * Runs {@code reader} on this node's own replica of the request's event group, without sending a
+   * message. The replica contains only committed changes, but it may be arbitrarily far behind the
+   * leader.
    *
-   * @param request selects the group, and the threads that read
-   * @param reader returns empty if the replica's data is not recent enough
-   * @return empty also if the node runs no such replica, or if the read fails or stalls. The stage
-   *     itself never fails. Callbacks must not block
+   * @param request the request that selects the group and the reader threads. The request itself is
+   *     not executed
+   * @param reader reads from the replica, and returns empty if the replica's data is not recent
+   *     enough
+   * @return the result of {@code reader}. It is also empty if this node runs no replica of the
+   *     group, or if the read fails or stalls. The stage itself never fails. Callbacks on the stage
+   *     must not block
    */
   default <R> CompletionStage<Optional<R>> readLocalReplica(
       EventRequest<R> request, Function<ReadHandle, Optional<R>> reader) {
@@ -50,9 +60,9 @@ public interface EventClient {
   }
 
   /**
-   * Asks each group, and returns the replies in the order of the groups.
+   * Sends a request to each event group, and returns the replies in the order of the group numbers.
    *
-   * @param request creates the request from the first slice of a group
+   * @param request creates the request for a group from the first slice of that group
    */
   default <R> CompletionStage<List<R>> askAllGroups(
       IntFunction<EventRequest<R>> request, Duration timeout) {
@@ -61,10 +71,11 @@ public interface EventClient {
   }
 
   /**
-   * Asks the groups for committed entries behind the positions of a projection. It writes nothing.
+   * Asks the event groups for the committed entries that a projection has not yet processed, given
+   * its positions in the feeds that it reads. This method writes nothing.
    *
-   * @param upTo the last offset that counts, or {@link SourceBacklog#NOW}
-   * @param mayBeStale whether a deposed leader may answer, so that the reads need no quorum
+   * @param upTo the highest offset to consider, or {@link SourceBacklog#NOW} for all entries
+   * @param mayBeStale true if a deposed leader may answer, so that the reads do not need a quorum
    */
   default CompletionStage<SourceBacklog> findBacklog(
       List<Position> positions, long upTo, boolean mayBeStale, Duration timeout) {
@@ -81,7 +92,8 @@ public interface EventClient {
           open.stream()
               .filter(it -> it.feed().minSlice() <= last && first <= it.feed().maxSlice())
               .toList();
-      // The result's end must cover all groups, also those that only later positions read.
+      // For NOW, also ask the groups that no position reads. The end offset of the result must
+      // cover all groups, because a later call may use it as the target for other positions.
       if (!own.isEmpty() || upTo == SourceBacklog.NOW) {
         answers.add(ask(new FindBacklog(first, own, upTo, mayBeStale), timeout));
       }
@@ -90,16 +102,18 @@ public interface EventClient {
   }
 
   /**
-   * Reads which events the projections of all groups have yet to process.
+   * Reads which events the projections in all event groups still have to process. The store retains
+   * these events even if they are deleted.
    *
-   * @param mayBeStale whether a deposed leader may answer
+   * @param mayBeStale true if a deposed leader may answer
    */
   CompletionStage<DeletionHolds> holds(boolean mayBeStale, Duration timeout);
 
   /**
-   * Sweeps the deleted events of an id that the projections have processed, and tells what is left.
+   * Sweeps (physically removes) those deleted events of a persistence id that all projections have
+   * processed, and reports whether any deleted data remains.
    *
-   * @param expiredTo the deletions up to this offset wait for no projection
+   * @param expiredTo the offset up to which deletions are swept without waiting for projections
    */
   default CompletionStage<Swept> sweep(String persistenceId, long expiredTo, Duration timeout) {
     return holds(/* mayBeStale= */ false, timeout)

@@ -30,9 +30,20 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
-/** Passes each request of this node to the {@link WriterClient} of its group. */
+/**
+ * The {@link EventClient} of a node. It passes each request to the {@link WriterClient} of the
+ * event group that stores the request's slice.
+ *
+ * <p>A node must not use the event groups before it has verified that its Pekko Cluster belongs to
+ * the same event store. The router holds requests until then. If the node is rejected, all requests
+ * fail with the reason.
+ */
 public final class EventRouter implements EventClient {
-  /** A {@link WriterClient} ends each request in time, unless the actor system terminates. */
+  /**
+   * The time that is added to the timeout of a request for the router's own fallback timer. A
+   * {@link WriterClient} normally completes each request within the request's timeout, but it
+   * cannot do so if, for example, the actor system terminates.
+   */
   private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
   private final ActorSystem<?> system;
@@ -43,10 +54,13 @@ public final class EventRouter implements EventClient {
   private final ProjectionProtocol projections;
   private final LocalReplicaReads localReads;
 
-  /** By the numbers of the groups. */
+  /** The client actor for each event group, indexed by group number. */
   private final List<ActorRef<WriterClient.Message>> clients;
 
-  /** The calls that wait for {@link Placement#clusterVerified}, in order. Guarded by this. */
+  /**
+   * The requests that are waiting for {@link Placement#clusterVerified}, in the order of their
+   * arrival. Guarded by {@code this}.
+   */
   private final Set<StoreRequest<?>> held = new LinkedHashSet<>();
 
   private volatile boolean mayHold = true;
@@ -54,7 +68,9 @@ public final class EventRouter implements EventClient {
   private volatile @Nullable Throwable refusal;
 
   /**
-   * @param replicas empty on a node without a data directory
+   * Creates the router, and spawns a {@link WriterClient} for each event group.
+   *
+   * @param replicas the replicas on this node, or empty if the node has no data directory
    */
   public EventRouter(
       ActorSystem<?> system,
@@ -98,13 +114,17 @@ public final class EventRouter implements EventClient {
         raft,
         new GroupPeers(system, name, new TreeSet<>()),
         ask::nanoTime,
-        // Differs between nodes, and is the same in each run of a simulation.
+        // Seed the random generator with the node's uid, which differs between nodes but is the
+        // same in each run of a simulation.
         new SplittableRandom(placement.incarnation().map(NodeIncarnation::uid).orElse(0L)));
   }
 
   /**
-   * Until the groups are placed, nothing has confirmed their configured number. The calls of that
-   * time wait in the clients instead of {@link #held}, and must also wait for the verification.
+   * Returns true if the clients may send requests to the event groups. This requires a committed
+   * placement table, which records where the groups run, because until then nothing has confirmed
+   * the configured number of groups. It also requires that the node is not in an unverified
+   * cluster: requests that arrive before the placement table wait in the clients instead of in
+   * {@link #held}, and they must wait for the verification too.
    */
   private boolean mayUseGroups() {
     return isPlaced && !placement.isInUnverifiedCluster();

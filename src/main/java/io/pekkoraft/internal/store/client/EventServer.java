@@ -21,7 +21,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.util.ByteString;
 
-/** Passes the lists of other nodes to the writers of this one. Thread-safe. */
+/**
+ * Receives lists of event store requests from other nodes, and submits them to the writers on this
+ * node. A writer is the actor that serves the requests of one event group on the leader's node.
+ * {@link WriterLink} is the sending side, and {@link ListFormat} defines the messages. This class
+ * is thread-safe.
+ */
 public final class EventServer implements NodeService {
   static final String SERVICE = "raft-events/3";
 
@@ -49,7 +54,11 @@ public final class EventServer implements NodeService {
             (delay, task) -> SchedulerTimers.once(system.scheduler(), delay, task, dispatcher));
   }
 
-  /** Serves once the groups are placed. Until then, their configured number may be wrong. */
+  /**
+   * Registers the server as soon as this node has a committed placement table. It must not serve
+   * earlier, because the configured number of event groups may be wrong until the table confirms
+   * it. Without a cluster, this method does nothing.
+   */
   public static void start(
       ActorSystem<?> system,
       Placement placement,

@@ -2,14 +2,19 @@ package io.pekkoraft.internal.store.client;
 
 import io.pekkoraft.PeerId;
 
-/** Reaches the writers of one group. */
+/**
+ * Delivers lists of requests to the writer of one event group, which is the actor that serves the
+ * group's requests on the leader's node. {@link WriterClient} chooses the peer to try, and {@link
+ * WriterLink} is the production implementation.
+ */
 @FunctionalInterface
 public interface EventTransport {
   /**
-   * Submits a list to the writer on the node of a peer, once. Within the timeout of the list, each
-   * of its requests gets an outcome.
+   * Submits a list of requests to the writer on the node of the given peer, without retrying. If
+   * the list is sent, each of its requests receives a result or a failure within the timeout of the
+   * list.
    *
-   * @return false if the node is not reachable, and nothing was sent
+   * @return false if the node is unreachable, in which case nothing was sent
    */
   boolean send(PeerId to, ListAttempt list);
 }

@@ -15,7 +15,11 @@ import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.client.RequestFormat.Format;
 
-/** The requests of queries between nodes, and their results. Each live event causes one. */
+/**
+ * The wire formats of the two requests that queries send between nodes, {@code Fetch} and {@code
+ * Watch}, and of their results. They are written by hand instead of with CBOR, because each event
+ * that a live query receives causes such a request.
+ */
 final class FeedFormat {
   static final Format<Fetch> FETCH = new Format<>(FeedFormat::writeFetch, FeedFormat::readFetch);
   static final Format<FeedPage> PAGE = new Format<>(FeedFormat::writePage, FeedFormat::readPage);
@@ -112,7 +116,10 @@ final class FeedFormat {
     return new Update(in.flag(), in.optional(FeedFormat::readPage));
   }
 
-  /** Writes the hash without its sign, because a negative number would take ten bytes. */
+  /**
+   * Writes the hash of a feed's topic as an unsigned number, because a negative number would need
+   * ten bytes.
+   */
   private static void writeTopic(RecordOutput out, int hash) {
     out.number(Integer.toUnsignedLong(hash));
   }
@@ -155,7 +162,10 @@ final class FeedFormat {
         in.optional(FeedFormat::readPayload));
   }
 
-  /** Copies the bytes, so that one entry does not keep its whole page in memory. */
+  /**
+   * Reads a payload and copies its bytes, so that a single entry does not keep the array of its
+   * whole page in memory.
+   */
   private static Payload readPayload(RecordInput in) {
     var shared = in.payload();
 

@@ -15,7 +15,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
-/** Lists persistence ids across the groups, in the order of {@link ListIds}. */
+/**
+ * Lists the persistence ids of all event groups page by page, for the paged id queries and for
+ * operator tools. The ids are in the order that {@link ListIds} defines: first by slice, and then
+ * by their UTF-8 bytes.
+ */
 public final class IdListing {
   private static final int MAX_IDS_PER_REQUEST = 1000;
   private static final int MAX_IDS_PER_STEP = 20_000;
@@ -26,8 +30,10 @@ public final class IdListing {
   private final Predicate<IdSummary> filter;
 
   /**
-   * @param timeout for each request
-   * @param prefix with which the ids begin
+   * Creates a listing of the ids that start with {@code prefix} and pass {@code filter}.
+   *
+   * @param timeout the timeout for each request
+   * @param prefix the prefix of the ids as they are stored, that is, including their namespace
    */
   public IdListing(
       EventClient client, Duration timeout, String prefix, Predicate<IdSummary> filter) {
@@ -38,7 +44,8 @@ public final class IdListing {
   }
 
   /**
-   * Lists the ids of a namespace whose local names begin with a prefix. Pages have qualified ids.
+   * Creates a listing of the ids in a namespace whose local names (the names without the namespace)
+   * start with {@code prefix}. The pages contain qualified ids, which include the namespace.
    */
   public static IdListing of(
       EventClient client,
@@ -55,7 +62,10 @@ public final class IdListing {
         filter.and(id -> matches.test(id.persistenceId())));
   }
 
-  /** The result of {@link ListNamespaces} over all groups, sorted. */
+  /**
+   * Returns the sorted names of the namespaces that have a persistence id in any event group. See
+   * {@link ListNamespaces}.
+   */
   public static CompletionStage<List<String>> namespaces(EventClient client, Duration timeout) {
     var layout = client.layout();
     return CompletionStages.all(
@@ -67,17 +77,22 @@ public final class IdListing {
   }
 
   /**
-   * The ids that pass the filter; fewer than {@code limit} only at the end.
+   * Returns the next {@code limit} ids that pass the filter. A page has fewer ids only at the end
+   * of the listing.
    *
-   * @param after an id with the prefix, which need not exist; empty to begin with the first
+   * @param after the id after which the page starts, or empty for the first page. The id must start
+   *     with the prefix of the listing, but does not have to exist
    */
   public CompletionStage<List<IdSummary>> page(Optional<String> after, int limit) {
     return read(after, limit, Long.MAX_VALUE).thenApply(Step::ids);
   }
 
   /**
-   * @param ids may be empty although more follow
-   * @param next the last id that was read, which need not pass the filter; empty at the end
+   * One page that {@link IdListing#step} has read.
+   *
+   * @param ids the ids that passed the filter. The list may be empty even though more ids follow
+   * @param next the id after which the next page starts, or empty at the end of the listing. It is
+   *     the last id that was read, which may not have passed the filter
    */
   public record Step(List<IdSummary> ids, Optional<String> next) {
     public List<String> localIds() {
@@ -86,10 +101,12 @@ public final class IdListing {
   }
 
   /**
-   * Like {@link #page}, but it also ends after some work. So an HTTP request is answered in time,
-   * even among millions of tombstones.
+   * Reads a page like {@link #page}, but also stops after it has examined a limited number of ids.
+   * An HTTP request is therefore answered in time even if the filter rejects millions of ids, such
+   * as the tombstones of deleted entities.
    *
-   * @throws IllegalArgumentException if {@code after} is of another listing
+   * @throws IllegalArgumentException if {@code after} does not start with the prefix of this
+   *     listing
    */
   public CompletionStage<Step> step(Optional<String> after, int limit) {
     if (!after.orElse(prefix).startsWith(prefix)) {

@@ -10,11 +10,13 @@ import java.math.RoundingMode;
 import java.util.Base64;
 
 /**
- * Turns JSON that an operator has edited back into the tree of a payload.
+ * Converts JSON that an operator has edited back into the Jackson tree of a stored payload. This is
+ * used when an operator replaces the payload of an event.
  *
- * <p>JSON has less information than the payload. It shows the double 2.5 like the decimal 2.5, and
- * bytes like a string. And jq 1.6 rounds each number that passes it to a double. So the edited JSON
- * only says what has changed, and everything else is taken from the stored tree.
+ * <p>JSON carries less information than the payload. It shows the double 2.5 in the same way as the
+ * decimal 2.5, and it shows bytes as a string. In addition, jq 1.6 rounds every number that passes
+ * through it to a double. The edited JSON is therefore used only for the values that have changed,
+ * and all other values are taken from the stored tree.
  */
 public final class JsonEdit {
   private static final int DIGITS_OF_DOUBLE = 17;
@@ -22,8 +24,12 @@ public final class JsonEdit {
   private JsonEdit() {}
 
   /**
-   * @param stored a missing node if it is unknown
-   * @param isBinary whether the result is for CBOR, which has bytes and doubles
+   * Returns a tree with the content of {@code edited}, in which the unchanged values keep the exact
+   * type and precision that they have in {@code stored}.
+   *
+   * @param stored the tree of the stored payload, or a missing node if that tree is unknown
+   * @param isBinary true if the result will be written as CBOR, which has separate types for bytes
+   *     and doubles
    */
   public static JsonNode apply(JsonNode stored, JsonNode edited, boolean isBinary) {
     if (edited.isObject()) {
@@ -41,7 +47,10 @@ public final class JsonEdit {
     return isBinary ? withBinaryType(stored, edited) : edited;
   }
 
-  /** Elements may have been inserted, removed or moved. */
+  /**
+   * Applies the edit of an array. Elements are matched by their content before their position,
+   * because they may have been inserted, removed or moved.
+   */
   private static JsonNode applyToArray(JsonNode stored, JsonNode edited, boolean isBinary) {
     var result = JsonNodeFactory.instance.arrayNode();
     var next = 0;
@@ -53,7 +62,11 @@ public final class JsonEdit {
     return result;
   }
 
-  /** Searches from the expected index on, and returns that one for an edited element. */
+  /**
+   * Returns the index of the stored element that matches {@code element}. The search starts at the
+   * index {@code expected} and wraps around. If no stored element matches, the element has been
+   * edited or added, and the result is {@code expected}.
+   */
   private static int indexOf(JsonNode element, JsonNode stored, int expected) {
     for (var distance = 0; distance < stored.size(); distance++) {
       var index = (expected + distance) % stored.size();
@@ -65,15 +78,18 @@ public final class JsonEdit {
   }
 
   /**
-   * A new value gets the type of the one that it replaces. Without one, a fraction becomes a double
-   * unless that would change its digits.
+   * Chooses the CBOR type for an edited value. The value is given the type of the stored value that
+   * it replaces. If that does not determine the type, a fractional number becomes a double, unless
+   * this would change its digits.
    */
   private static JsonNode withBinaryType(JsonNode stored, JsonNode edited) {
     if (stored.isBinary() && edited.isTextual()) {
       try {
         return BinaryNode.valueOf(Base64.getDecoder().decode(edited.textValue()));
       } catch (IllegalArgumentException notBase64) {
-        return edited; // A UUID is stored as bytes, but is also read from its usual form.
+        // Keep the text, because it may be a UUID. A UUID is stored as bytes, but Jackson also
+        // reads its usual text form.
+        return edited;
       }
     } else if (!edited.isNumber() || stored.isBigDecimal() || !isFinite(edited)) {
       return edited;
@@ -85,7 +101,10 @@ public final class JsonEdit {
     return isDouble ? DoubleNode.valueOf(edited.doubleValue()) : edited;
   }
 
-  /** Whether the JSON only shows the stored tree, perhaps with numbers that jq has rounded. */
+  /**
+   * Returns true if {@code json} has the same content as the stored tree. A number that jq has
+   * merely rounded to a double counts as unchanged.
+   */
   public static boolean isUnchanged(JsonNode stored, JsonNode json) {
     return stored.equals((one, other) -> isSameValue(one, other) ? 0 : 1, json);
   }

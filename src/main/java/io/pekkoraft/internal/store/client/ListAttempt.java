@@ -16,18 +16,30 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list of requests on its way to one writer. Each request has its own outcome, which its caller
- * gets at once, so a write that has to wait delays no other. Thread-safe.
+ * One attempt to send a list of requests to the writer of an event group, which is the actor that
+ * serves requests on the leader's node. {@link WriterClient} creates the attempt, and the {@link
+ * EventTransport} reports the outcome of each request to it.
+ *
+ * <p>Each request has its own outcome, which is passed to its caller immediately, so a write that
+ * has to wait does not delay the others. A request whose failure allows a retry is
+ * <em>unserved</em>: its caller is not notified, and the client sends it again. This class is
+ * thread-safe.
  */
 public final class ListAttempt {
   private final List<StoreRequest<?>> calls;
   private final Duration timeout;
   private final CompletableFuture<StatusReply<Done>> end = new CompletableFuture<>();
 
-  /** The first outcome counts. Parts of a reply may be repeated, or race with the timeout. */
+  /**
+   * The positions of the requests that have an outcome. Only the first outcome of a request counts,
+   * because a part of the reply may arrive twice, or may race with the timeout.
+   */
   private final BitSet answered = new BitSet();
 
-  /** Answered, but not for the caller: these calls go back to the {@link WriterClient}. */
+  /**
+   * The positions of the requests whose failure allows a retry. These requests are returned to the
+   * {@link WriterClient} instead of being completed.
+   */
   private final BitSet unserved = new BitSet();
 
   private @Nullable Throwable reason;
@@ -49,7 +61,10 @@ public final class ListAttempt {
     return timeout;
   }
 
-  /** Takes the outcome of a request, unless it has one. */
+  /**
+   * Records the outcome of the request at {@code position}, unless that request already has an
+   * outcome. The outcome is passed to the caller, except for a failure that allows a retry.
+   */
   public void answer(int position, @Nullable Object result, @Nullable Throwable failure) {
     var call = calls.get(position);
     var repeats = StoreRequest.repeatsAfter(failure);
@@ -63,10 +78,12 @@ public final class ListAttempt {
       if (repeats) {
         call.attemptFailed(failure);
         unserved.set(position);
-        reason = reason instanceof NotLeader ? reason : failure; // It may name the leader.
+        // Prefer NotLeader to other failures, because it may name the current leader.
+        reason = reason instanceof NotLeader ? reason : failure;
       }
     }
-    if (isLast) { // Before the callback, which may throw.
+    // Complete the attempt before the caller's callback runs, because the callback may throw.
+    if (isLast) {
       end.complete(reason == null ? StatusReply.ack() : StatusReply.error(reason));
     }
     if (!repeats) {
@@ -74,7 +91,10 @@ public final class ListAttempt {
     }
   }
 
-  /** Fails the requests that have no outcome yet. After a timeout, theirs is unknown. */
+  /**
+   * Fails all requests that have no outcome yet. A timeout is converted to {@code OutcomeUnknown},
+   * because the requests may have taken effect.
+   */
   public void failRest(Throwable failure) {
     var cause = ExceptionCauses.unwrapped(failure);
     var outcome =
@@ -84,7 +104,10 @@ public final class ListAttempt {
     }
   }
 
-  /** Completes when all requests have an outcome; with an error if some must be sent again. */
+  /**
+   * Returns a stage that completes when all requests have an outcome. Its value is an error reply
+   * if any request must be sent again.
+   */
   CompletionStage<StatusReply<Done>> end() {
     return end;
   }
@@ -93,7 +116,7 @@ public final class ListAttempt {
     return end.isDone();
   }
 
-  /** The calls that must be sent again. */
+  /** Returns the requests that must be sent again. */
   synchronized List<StoreRequest<?>> unserved() {
     var rest = new ArrayList<StoreRequest<?>>();
     unserved.stream().forEach(position -> rest.add(calls.get(position)));

@@ -14,8 +14,10 @@ import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list of requests between nodes, and the parts of its reply. {@link RequestFormat} has the
- * requests and outcomes.
+ * The wire format of a list of event store requests that one node sends to another, and of the
+ * reply. The reply may consist of several <em>parts</em>, each with the outcomes of some of the
+ * requests, which are identified by their position in the list. {@link RequestFormat} defines the
+ * format of the individual requests and outcomes.
  *
  * <pre>
  * list := MARK group (position request)...
@@ -23,17 +25,25 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class ListFormat {
-  /** Tells a list or part from the messages of a {@link MultipartCall}. */
+  /**
+   * The first byte of a list and of a part of a reply. It distinguishes them from the messages of a
+   * {@link MultipartCall}.
+   */
   private static final int MARK = 1;
 
   private ListFormat() {}
 
   /**
-   * @param group its number, which is the same in all entries of a list
+   * One request of a received list, with its position in the sender's list.
+   *
+   * @param group the number of the event group, which is the same for all entries of a list
    */
   record Entry(int group, int position, RequestSender sender, EventRequest<?> request) {}
 
-  /** Answers the requests that can't be sent, and leaves them out. */
+  /**
+   * Encodes the requests of a list. A request that cannot be sent, for example because it is too
+   * large, is failed immediately and left out of the result.
+   */
   static ByteString writeRequests(
       RequestFormat format,
       int group,
@@ -55,9 +65,10 @@ final class ListFormat {
   }
 
   /**
-   * Reads a whole list, so that a malformed one has no effect.
+   * Decodes all requests of a list. The whole list is decoded before any request is executed, so
+   * that a malformed list has no effect.
    *
-   * @throws RuntimeException if it is malformed
+   * @throws RuntimeException if the list is malformed
    */
   static List<Entry> readRequests(RequestFormat format, byte[] list) {
     var in = afterMark(list);
@@ -90,7 +101,11 @@ final class ListFormat {
     format.writeOutcome(part.number(entry.position()), entry.request(), result, failure);
   }
 
-  /** Gives the requests their outcomes. A malformed part confirms nothing from its fault on. */
+  /**
+   * Decodes one part of a reply, and passes each outcome to its request in {@code list}. If the
+   * part is malformed, all requests that have no outcome by that point fail with {@code
+   * OutcomeUnknown}.
+   */
   static void readPart(RequestFormat format, byte[] part, ListAttempt list) {
     try {
       for (var in = afterMark(part); in.hasMore(); ) {

@@ -8,8 +8,12 @@ import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a list of another node. Usually one batch commits all its writes, and the reply has one
- * part. Otherwise the writes that have ended do not wait for the others. Thread-safe.
+ * Collects the outcomes of a list of requests that {@link EventServer} has received from another
+ * node, and sends them back in one or more parts.
+ *
+ * <p>Usually all writes of a list are committed in the same batch, and the reply has a single part.
+ * Otherwise, the outcomes of the completed writes are sent in an earlier part, so that they do not
+ * wait for the remaining writes. This class is thread-safe.
  */
 final class ListReply {
   final CompletableFuture<ByteString> lastPart = new CompletableFuture<>();
@@ -21,7 +25,10 @@ final class ListReply {
   private @Nullable RecordOutput unsent;
 
   /**
-   * @param afterWriter runs a task when the writer has ended its turn
+   * Creates the reply for a list with the given number of requests.
+   *
+   * @param afterWriter the executor that sends an earlier part. It runs the task after the writer
+   *     actor, which reports the outcomes, has finished its current turn
    */
   ListReply(
       RequestFormat format, int requests, Consumer<byte[]> earlierParts, Executor afterWriter) {
@@ -41,7 +48,8 @@ final class ListReply {
     if (--open == 0) {
       lastPart.complete(takePart());
     } else if (isNewPart) {
-      // Not at once: the other writes of the same batch end in this turn, and join the part.
+      // Send the part later, because the other writes of the same batch complete in the writer's
+      // current turn and can join this part.
       afterWriter.execute(this::sendPart);
     }
   }

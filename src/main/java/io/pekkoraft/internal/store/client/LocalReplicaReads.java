@@ -14,24 +14,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@link EventClient#readLocalReplica}. The caller can always ask the leader instead, so
- * a replica that is missing, damaged or slow must neither fail nor stall the caller. In all of
- * these cases the result is empty. Thread-safe.
+ * Implements {@link EventClient#readLocalReplica}, which reads from this node's own replica of an
+ * event group. The caller can always ask the leader instead, so a replica that is missing, corrupt
+ * or slow must neither fail nor stall the caller. In all of these cases the result is empty. This
+ * class is thread-safe.
  */
 final class LocalReplicaReads {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicaReads.class);
 
-  /** A read that takes longer indicates a stalled disk, or a replica that is being reloaded. */
+  /**
+   * The time after which a local read is abandoned. A read that takes longer indicates a stalled
+   * disk, or a replica that is being reloaded.
+   */
   private static final Duration TIMEOUT = Duration.ofMillis(500);
 
   private final LocalAsk ask;
 
-  /** Empty on a node without a data directory. */
+  /** The replicas on this node, or empty if the node has no data directory. */
   private final Optional<NodeStore> store;
 
   /**
-   * The number of reads that have timed out and are still running. While there are any, no further
-   * read is started, because it would wait as long, and would stay in the queue of the readers.
+   * The number of reads that have timed out and are still running. While this number is positive,
+   * no further read is started, because a new read would wait just as long and would stay in the
+   * queue of the reader threads.
    */
   private final AtomicInteger stalledReads = new AtomicInteger();
 

@@ -12,24 +12,34 @@ import java.util.function.Function;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Sends a request of any size to a {@link MultipartServer}, and receives its reply. A large one
- * travels in parts, one at a time, so that other requests pass between them. A small one is sent as
- * it is.
+ * Sends a request to the {@link MultipartServer} of another node and receives the reply, even if
+ * either is too large for one frame of the transport. A large request or reply is transferred in
+ * parts, one at a time, so that other requests can use the connection between the parts. A small
+ * request or reply is sent unchanged.
+ *
+ * <p>The client sends these messages for a large transfer:
  *
  * <pre>
- * MARK BEGIN size     answered with an id
- * MARK PUT id bytes   the last one is answered like a small request
- * MARK GET id         answered with the next part of a reply that was announced as MARK id size
+ * MARK BEGIN size     starts a large request; the answer is a transfer id
+ * MARK PUT id bytes   sends the next part; the last part is answered like a small request
+ * MARK GET id         fetches the next part of a reply that was announced as MARK id size
  * </pre>
  *
- * @param link sends one message, and returns the answer
- * @param executor allocates large arrays, and completes the result of a large reply
+ * @param link sends one message to the server, and returns the answer
+ * @param executor the executor that allocates large arrays, and completes the result if the reply
+ *     is large
  */
 record MultipartCall(Function<byte[], CompletionStage<byte[]>> link, Executor executor) {
-  /** Above the usual pages, and below the smallest {@code max-frame-size}. */
+  /**
+   * The maximum size of one part, in bytes. It is larger than the usual pages of events, so that
+   * they need only one message, and smaller than the lowest allowed {@code max-frame-size}.
+   */
   static final int PART_BYTES = 384 << 10;
 
-  /** No message of {@link ListFormat} begins with this byte. */
+  /**
+   * The first byte of the messages of the multipart protocol. No message of {@link ListFormat}
+   * starts with this byte.
+   */
   static final int MARK = 127;
 
   static final int BEGIN = 0;

@@ -24,12 +24,18 @@ import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the {@link MultipartCall}s of other nodes, and bounds the memory of their large requests
- * and replies. A call is admitted while any of that memory is free, so the limit is exceeded by at
- * most one call, and small ones can't starve a large one. Thread-safe.
+ * Answers the {@link MultipartCall}s of other nodes. It assembles large requests from their parts,
+ * hands out large replies in parts, and limits the memory that these requests and replies use.
+ *
+ * <p>A large call is admitted as long as any of that memory is free, even if the call needs more
+ * than is left. The limit is therefore exceeded by at most one call, and smaller calls cannot
+ * starve a larger call. This class is thread-safe.
  */
 final class MultipartServer {
-  /** A transfer that makes no progress for this long is dropped. */
+  /**
+   * The interval at which transfers are checked for progress. A transfer that has made no progress
+   * for a whole interval is dropped, which releases its memory.
+   */
   static final Duration PATIENCE = Duration.ofSeconds(5);
 
   private final Handler handler;
@@ -38,23 +44,34 @@ final class MultipartServer {
   private final BiConsumer<Duration, Runnable> timer;
   private final AtomicLong usedBytes = new AtomicLong();
 
-  /** The transfers that wait for their callers. */
+  /**
+   * The transfers that are waiting for their caller to send or fetch the next part, by transfer id.
+   */
   private final Map<Long, Transfer> waiting = new ConcurrentHashMap<>();
 
-  /** Random, so that an id from before a restart is unknown. */
+  /**
+   * The last transfer id that was assigned. The ids start at a random value, so that an id from
+   * before a restart of this node is not mistaken for a current transfer.
+   */
   private final AtomicLong lastId = new AtomicLong(ThreadLocalRandom.current().nextLong());
 
   interface Handler {
     /**
-     * @param reserve gets the size of a value before it is read, and may throw {@link Overloaded}
-     * @param earlierParts sends a small part of the reply, before the result
+     * Executes a complete request, and returns the reply or its last part.
+     *
+     * @param reserve reserves memory for a value of the given size in bytes, and must be called
+     *     before the value is read. It throws {@link Overloaded} if no memory is free
+     * @param earlierParts sends a small part of the reply ahead of the returned result
      */
     CompletionStage<ByteString> handle(
         byte[] request, LongConsumer reserve, Consumer<byte[]> earlierParts);
   }
 
   /**
-   * @param executor allocates and handles large requests
+   * Creates a server whose large requests and replies share {@code maxBytes} of memory.
+   *
+   * @param executor the executor that allocates the buffers for large requests, and runs the
+   *     handler for them
    */
   MultipartServer(
       Handler handler, long maxBytes, Executor executor, BiConsumer<Duration, Runnable> timer) {
@@ -81,7 +98,11 @@ final class MultipartServer {
     return kind == MultipartCall.PUT ? transfer.put(in.bytes(), earlierParts) : transfer.nextPart();
   }
 
-  /** Only reads have large replies, so the request has had no effect. */
+  /**
+   * Returns the error for a transfer that has been dropped. {@code Overloaded} promises that the
+   * request had no effect. This holds because an incomplete request has not been executed, and only
+   * reads have large replies.
+   */
   private static Overloaded expired() {
     return new Overloaded("The transfer of a large value has stalled. Send the request again.");
   }
@@ -98,8 +119,8 @@ final class MultipartServer {
       if (bytes <= PART_BYTES || isClosed) {
         return;
       }
-      // A call that was admitted may go on. If it were refused halfway, two could starve each
-      // other.
+      // Do not apply the limit to a call that has already reserved memory. If calls were rejected
+      // halfway, two calls could starve each other.
       var limit = reservedBytes > 0 ? Long.MAX_VALUE : maxBytes;
       if (usedBytes.getAndUpdate(used -> used < limit ? used + bytes : used) >= limit) {
         throw new Overloaded(
@@ -128,7 +149,9 @@ final class MultipartServer {
       }
       var whole = CompletableFuture.completedStage(request.array());
       request = null;
-      waiting.remove(id); // The handler may take long, and keeps the reservation until it ends.
+      // Exempt the transfer from the progress check, because the handler may take a long time. The
+      // memory stays reserved until the handler completes.
+      waiting.remove(id);
       return whole.thenComposeAsync(bytes -> execute(bytes, earlierParts), executor);
     }
 

@@ -28,7 +28,11 @@ import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.OptionConverters;
 import scala.util.Try;
 
-/** Serializes events and states, which may contain {@code ActorRef}s. Thread-safe. */
+/**
+ * Converts the application's events, snapshots and states to {@link Payload}s and back, using Pekko
+ * Serialization. The values may contain {@code ActorRef}s. The codec also converts the payloads of
+ * Jackson serializers to and from JSON for operator tools. This class is thread-safe.
+ */
 public final class PayloadCodec {
   private final Serialization serialization;
   private final Deserializer deserializer;
@@ -39,17 +43,23 @@ public final class PayloadCodec {
   }
 
   /**
-   * Serializes a value and checks that it can be read back, because the payload becomes its only
-   * copy. Does not wait for an {@code AsyncSerializer}.
+   * Serializes a value, and checks that it can be deserialized again, because the payload becomes
+   * the only copy of the value. This method does not block while an {@code AsyncSerializer} is
+   * working.
    *
-   * @return fails with {@link CommandRefused} if either step fails
+   * @return the payload. The future fails with {@link CommandRefused} if the serialization or the
+   *     check fails
    */
   public CompletableFuture<Payload> encodeAsync(Object value) {
     return encodeAsync(value, readBack -> {});
   }
 
   /**
-   * @param onReadBack gets the value as it was read back, unless that is a type of the library
+   * Serializes and checks a value like {@link #encodeAsync(Object)}, and also passes the
+   * deserialized copy to a callback.
+   *
+   * @param onReadBack receives the deserialized copy of the value. It is not called for the
+   *     library's own types, which are not checked
    */
   public CompletableFuture<Payload> encodeAsync(Object value, Consumer<Object> onReadBack) {
     return start(() -> withTransportInformation(() -> write(value, onReadBack)))
@@ -84,19 +94,27 @@ public final class PayloadCodec {
   }
 
   /**
-   * Describes how a row of a view differs from the copy that its serializer has read back; empty if
-   * it does not. A row may have rounded times, because all readers get the same stored copy.
+   * Describes how a row of a view differs from the copy that results from serializing and
+   * deserializing it, or returns empty if there is no difference. Times that the serializer has
+   * rounded do not count as a difference, because all readers of the view receive the same stored
+   * copy.
    */
   public Optional<String> differenceOfRow(Object row, Object readBack) {
     return ReadBackComparison.differenceOfRow(serialization.findSerializerFor(row), row, readBack);
   }
 
-  /** Deserializes a value, or throws the exception of its serializer. */
+  /**
+   * Deserializes a payload, and blocks until the value is available. If the deserialization fails,
+   * this method throws the serializer's exception.
+   */
   public Object decode(Payload payload) {
     return CompletionStages.await(decodeAsync(payload));
   }
 
-  /** Like {@link #decode}, but does not wait for an {@code AsyncSerializer}, and does not throw. */
+  /**
+   * Deserializes a payload like {@link #decode}, but does not block while an {@code
+   * AsyncSerializer} is working. A failure is reported through the future instead of being thrown.
+   */
   public CompletableFuture<Object> decodeAsync(Payload payload) {
     var bytes = payload.bytes().toArray();
     var serializer = serialization.serializerByIdentity().get(payload.serializerId());
@@ -114,12 +132,16 @@ public final class PayloadCodec {
     return Serialization$.MODULE$.withTransportInformation(serialization.system(), call::get);
   }
 
-  /** Turns whatever the call throws into a failed result. */
+  /** Runs {@code call}, and converts anything that it throws into a failed future. */
   private static <R> CompletableFuture<R> start(Supplier<CompletionStage<R>> call) {
     return CompletableFuture.completedFuture(call).thenCompose(Supplier::get);
   }
 
-  /** Scala's own conversion would run all dependent stages in the common pool. */
+  /**
+   * Converts a Scala future to a Java stage, whose dependent stages run on the thread that
+   * completes the future. Scala's own conversion would run all dependent stages in the common
+   * {@code ForkJoinPool}.
+   */
   public static <R> CompletionStage<R> toJava(scala.concurrent.Future<R> future) {
     var result = new CompletableFuture<R>();
     future.onComplete(
@@ -128,7 +150,10 @@ public final class PayloadCodec {
     return result;
   }
 
-  /** If not, each result of this codec is complete when it is returned. */
+  /**
+   * Returns true if any serializer of the actor system is an {@code AsyncSerializer}. If there is
+   * no such serializer, every future that this codec returns is already complete.
+   */
   public boolean hasAsyncSerializer() {
     return serialization.serializerByIdentity().values().exists(AsyncSerializer.class::isInstance);
   }
@@ -140,11 +165,15 @@ public final class PayloadCodec {
   }
 
   /**
-   * The payload that results from an edit of the {@link #json} of another. Whatever was not edited
-   * stays as it was. So the value does not pass through its class, which would drop unknown fields,
-   * add defaults and round numbers. It blocks.
+   * Returns a function that applies an operator's edit to a stored payload. The argument {@code
+   * json} is an edited version of the result of {@link #json}, and the function maps the old
+   * payload to the new payload.
    *
-   * @throws IllegalArgumentException if the serializer is not one of Jackson
+   * <p>Everything that was not edited stays as it was. For that reason the edit is applied to the
+   * JSON tree and not to an instance of the value's class, which would drop unknown fields, add
+   * default values and round numbers. The returned function blocks.
+   *
+   * @throws IllegalArgumentException if the serializer is not a Jackson serializer
    */
   public UnaryOperator<Payload> editTo(int serializerId, String manifest, JsonNode json) {
     var mapper =
@@ -158,7 +187,8 @@ public final class PayloadCodec {
           JsonEdit.apply(PayloadJson.readExactly(mapper, old), json, PayloadJson.isBinary(mapper));
       var bytes = Bytes.wrap(ApplicationCode.call(() -> mapper.writeValueAsBytes(tree)));
       var literal = new Payload(serializerId, manifest, bytes);
-      // The serializer's own form may be compressed.
+      // Prefer the serializer's own output if it has the same content, because the serializer may
+      // compress it.
       return rewritten(literal)
           .filter(it -> it.serializerId() == serializerId && it.manifest().equals(manifest))
           .filter(it -> PayloadJson.isSame(mapper, it, literal))
@@ -166,7 +196,10 @@ public final class PayloadCodec {
     };
   }
 
-  /** What the serializer writes for the value of a payload; empty if it fails. It blocks. */
+  /**
+   * Deserializes a payload and serializes the value again. Returns the new payload, or empty if
+   * either step fails. This method blocks.
+   */
   public Optional<Payload> rewritten(Payload payload) {
     return decodeAsync(payload)
         .thenCompose(this::encodeAsync)
@@ -179,7 +212,10 @@ public final class PayloadCodec {
         .flatMap(JacksonSerializers::mapperOf);
   }
 
-  /** The payload as JSON, with all digits of its numbers; empty unless Jackson has written it. */
+  /**
+   * Returns the payload as JSON, with the full precision of its numbers, or empty if the payload
+   * was not written by a Jackson serializer.
+   */
   public Optional<JsonNode> json(Payload payload) {
     return mapperOf(payload.serializerId()).map(mapper -> PayloadJson.read(mapper, payload));
   }

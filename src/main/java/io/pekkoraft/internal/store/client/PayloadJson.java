@@ -18,28 +18,39 @@ import java.util.zip.GZIPInputStream;
 import net.jpountz.lz4.LZ4Factory;
 
 /**
- * Reads the output of Pekko's Jackson serializers as JSON, with all digits of its numbers. It needs
- * neither an actor system nor the application's classes.
+ * Parses payloads that Pekko's Jackson serializers have written, in JSON or CBOR and possibly
+ * compressed, into JSON trees that keep the full precision of numbers. This requires neither an
+ * actor system nor the application's classes.
  */
 public final class PayloadJson {
-  /** The tree takes several times as much heap. */
+  /**
+   * The maximum uncompressed size of a payload that is parsed, in bytes. The resulting tree needs
+   * several times as much heap.
+   */
   private static final int MAX_BYTES = 32 << 20;
 
   private static final byte GZIP_FIRST_BYTE = 0x1f;
 
-  /** Pekko writes a magic number, and then the uncompressed size. */
+  /**
+   * The size of the header that Pekko writes before LZ4 data. The header consists of a magic number
+   * and the uncompressed size.
+   */
   private static final int LZ4_HEADER_BYTES = 2 * Integer.BYTES;
 
   private PayloadJson() {}
 
-  /** Throws if the payload is malformed or too large. */
+  /**
+   * Parses a payload into a tree in which all fractional numbers are decimals. Throws an unchecked
+   * exception if the payload is malformed or too large.
+   */
   static JsonNode read(ObjectMapper mapper, Payload payload) {
     return read(mapper.reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS), payload);
   }
 
   /**
-   * A tree that is written back as it was: it also keeps the binary floating-point numbers of CBOR
-   * apart from its decimals. A missing node if the payload is malformed or too large.
+   * Parses a payload into a tree that can be written back without changing any types. For CBOR, the
+   * tree therefore distinguishes binary floating-point numbers from decimals. Returns a missing
+   * node if the payload is malformed or too large.
    */
   static JsonNode readExactly(ObjectMapper mapper, Payload payload) {
     try {
@@ -56,7 +67,10 @@ public final class PayloadJson {
     return mapper.getFactory().canHandleBinaryNatively();
   }
 
-  /** Whether two payloads have the same fields, with the same types and digits. */
+  /**
+   * Returns true if two payloads have the same fields, and their values have the same types and
+   * digits.
+   */
   static boolean isSame(ObjectMapper mapper, Payload one, Payload other) {
     Comparator<JsonNode> exactly = (a, b) -> a.equals(b) && a.asText().equals(b.asText()) ? 0 : 1;
     return readExactly(mapper, one).equals(exactly, readExactly(mapper, other));
@@ -75,7 +89,10 @@ public final class PayloadJson {
     }
   }
 
-  /** The size that a payload has had before any compression, as the payload states it. */
+  /**
+   * Returns the size of a payload before compression, in bytes. For a compressed payload, this is
+   * the size that the payload itself declares, which is not verified.
+   */
   public static int uncompressedSize(byte[] bytes) {
     if (bytes.length < LZ4_HEADER_BYTES || !JacksonSerializers.isCompressed(bytes)) {
       return bytes.length;
@@ -86,7 +103,13 @@ public final class PayloadJson {
         : buffer.getInt(Integer.BYTES);
   }
 
-  /** Undoes gzip or LZ4, and throws if that would give more than {@code maxBytes}. */
+  /**
+   * Decompresses a payload that was compressed with gzip or LZ4. An uncompressed payload is
+   * returned unchanged.
+   *
+   * @throws IOException if decompression would produce more than {@code maxBytes} bytes, or if the
+   *     gzip data is malformed
+   */
   public static byte[] uncompressed(byte[] bytes, int maxBytes) throws IOException {
     if (!JacksonSerializers.isCompressed(bytes)) {
       return bytes;

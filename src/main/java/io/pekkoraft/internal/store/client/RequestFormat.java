@@ -63,25 +63,31 @@ import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests and their results between nodes. A request begins with the manifest of its kind, whose
- * format never changes, and with its sender. An append, rows, a fetch and a watch are coded by
- * hand, because they are the hot paths. All else is CBOR.
+ * The wire format of the event store's requests and their results between nodes. A request starts
+ * with a manifest, such as {@code append/2}, followed by its sender. The manifest identifies the
+ * kind of request, and the format that belongs to a manifest never changes. Appends, the rows of
+ * views, fetches and watches have handwritten formats, because they are the most frequent requests.
+ * Everything else is encoded as CBOR.
  *
- * <p>Events and payloads are not part of the CBOR. They follow it as <em>attachments</em>, in their
- * order, because Jackson would copy them, and a snapshot may have 72 MiB.
+ * <p>Events and payloads are not embedded in the CBOR data. They follow it as <em>attachments</em>,
+ * in the order in which they occur, because Jackson would copy their bytes, and a snapshot can be
+ * as large as 72 MiB.
  */
 public final class RequestFormat {
 
-  /** The Jackson attribute with the output or input of the attachments. */
+  /**
+   * The name of the Jackson attribute that holds the {@link RecordOutput} to which attachments are
+   * written, or the {@link RecordInput} from which they are read.
+   */
   private static final String ATTACHMENTS = "attachments";
 
-  /** Writes and reads a request or a result. */
+  /** A pair of functions that write and read one type of request or result. */
   public record Format<T>(BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {}
 
   private record Kind<Q extends EventRequest<R>, R>(
       String manifest, Class<Q> type, Format<Q> request, Format<R> result) {}
 
-  /** The format of a result without content. */
+  /** The format of the result {@code Done}, which occupies no bytes. */
   public static final Format<Done> DONE = new Format<>((out, done) -> {}, in -> Done.done());
 
   private static final Format<Append> APPEND =
@@ -108,8 +114,8 @@ public final class RequestFormat {
   }
 
   /**
-   * Returns a builder that has the kinds of requests of the store. The caller adds those of
-   * projections. A test fails if a kind is missing.
+   * Returns a builder in which all of the store's own kinds of requests are registered. The caller
+   * adds the kinds of requests that projections use. A test fails if any kind is missing.
    */
   public static Builder builder() {
     return new Builder()
@@ -149,7 +155,10 @@ public final class RequestFormat {
         .add("import-head/1", ImportHead.class, DONE);
   }
 
-  /** Collects the kinds of requests. Not thread-safe. */
+  /**
+   * Collects the kinds of requests and their formats for a {@link RequestFormat}. This class is not
+   * thread-safe.
+   */
   public static final class Builder {
     private final ObjectMapper mapper =
         RaftCbor.recordMapper().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
@@ -157,26 +166,33 @@ public final class RequestFormat {
 
     private Builder() {}
 
-    /** Writes the values of a type as attachments, wherever they occur in CBOR. */
+    /**
+     * Registers a type whose values are written as attachments after the CBOR data, wherever they
+     * occur in a request or result that is encoded as CBOR.
+     */
     public <T> Builder attachment(
         Class<T> type, BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {
       mapper.registerModule(attached(type, write, read));
       return this;
     }
 
-    /** Adds a kind whose request and result are CBOR. */
+    /**
+     * Registers a kind of request for which both the request and the result are encoded as CBOR.
+     */
     public <Q extends EventRequest<R>, R> Builder add(String manifest, Class<Q> type) {
       var result = mapper.constructType(type).findTypeParameters(EventRequest.class)[0];
       return add(manifest, type, cbor(result));
     }
 
-    /** Adds a kind whose request is CBOR, and whose result has its own format. */
+    /**
+     * Registers a kind of request that is encoded as CBOR, but whose result uses the given format.
+     */
     public <Q extends EventRequest<R>, R> Builder add(
         String manifest, Class<Q> type, Format<R> result) {
       return add(manifest, type, cbor(mapper.constructType(type)), result);
     }
 
-    /** Adds a kind whose request and result have their own formats. */
+    /** Registers a kind of request with handwritten formats for the request and the result. */
     public <Q extends EventRequest<R>, R> Builder add(
         String manifest, Class<Q> type, Format<Q> request, Format<R> result) {
       kinds.add(new Kind<>(manifest, type, request, result));
@@ -231,9 +247,11 @@ public final class RequestFormat {
   }
 
   /**
-   * @param failure null after a success
+   * Writes the outcome of a request, which is either its result or its failure.
+   *
+   * @param failure the failure, or null if the request succeeded
    */
-  @SuppressWarnings("unchecked") // The writer gives each request a result of its type.
+  @SuppressWarnings("unchecked") // The result of a request always has the request's result type.
   public <R> void writeOutcome(
       RecordOutput out,
       EventRequest<R> request,
@@ -262,7 +280,10 @@ public final class RequestFormat {
     }
   }
 
-  /** Makes the values of a type attachments. The CBOR has {@code true} in their place. */
+  /**
+   * Returns a Jackson module that writes and reads the values of a type as attachments. The CBOR
+   * data contains the placeholder {@code true} instead of each value.
+   */
   private static <T> SimpleModule attached(
       Class<T> type, BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {
     return new SimpleModule(type.getName())
@@ -282,13 +303,15 @@ public final class RequestFormat {
               @Override
               public T deserialize(JsonParser cbor, DeserializationContext context)
                   throws IOException {
-                cbor.getBooleanValue(); // Refuses anything but a placeholder.
+                // Throws unless the token is a boolean, as the placeholder is.
+                cbor.getBooleanValue();
                 return read.apply((RecordInput) context.getAttribute(ATTACHMENTS));
               }
             });
   }
 
-  @SuppressWarnings("unchecked") // The kind is that of the request's class.
+  // The cast is safe, because the kind is selected by the request's class.
+  @SuppressWarnings("unchecked")
   private <R> Kind<EventRequest<R>, R> kindOf(EventRequest<R> request) {
     for (var kind : kinds) {
       if (kind.type == request.getClass()) {

@@ -13,32 +13,44 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of this node, from {@link EventClient#ask} until its result. It belongs to its {@link
- * WriterClient}, except while it is in a {@link ListAttempt}.
+ * Tracks one request that this node makes to the event store, from {@link EventClient#ask} until
+ * its result is delivered. It holds the deadline and the caller's callback, and remembers the
+ * failures of earlier attempts.
+ *
+ * <p>The object is owned by the {@link WriterClient} of its event group, except while it is in
+ * flight as part of a {@link ListAttempt}.
  */
 public final class StoreRequest<R> implements WriterClient.Message {
-  /** Charged for the reply to a load. This throttles entities that recover at the same time. */
+  /**
+   * The assumed size of the reply to an {@link EventRequest.Load} request, in bytes. Counting this
+   * size toward the bytes in flight limits the number of entities that recover at the same time.
+   */
   private static final int ASSUMED_LOAD_BYTES = 64 << 10;
 
   final EventRequest<R> request;
   final long deadlineNanos;
 
-  /** What the request counts in a window. */
+  /**
+   * The number of bytes that this request counts toward the limit on bytes in flight (see {@link
+   * CallQueue}).
+   */
   final long bytes;
 
   private final Duration timeout;
   private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
 
   /**
-   * Never cleared: after one unknown outcome, no later refusal or timeout may tell the caller that
-   * nothing was stored.
+   * True if any attempt has had an unknown outcome. The flag is never cleared, because after such
+   * an attempt a later rejection or timeout must not tell the caller that nothing was stored.
    */
   private boolean mayHaveTakenEffect;
 
   private @Nullable Throwable lastFailure;
 
   /**
-   * @param nowNanos a reading of the client's monotonic clock
+   * Creates a request whose deadline is {@code timeout} after {@code nowNanos}.
+   *
+   * @param nowNanos the current time of the client's monotonic clock, in nanoseconds
    */
   public StoreRequest(
       EventRequest<R> request,
@@ -57,8 +69,8 @@ public final class StoreRequest<R> implements WriterClient.Message {
   }
 
   /**
-   * Whether a request is sent again after this failure. An unknown outcome is among them, because
-   * the writer recognizes a write that it has stored already.
+   * Returns true if a request is retried after this failure. A request is retried even after an
+   * unknown outcome, because the group's writer recognizes a write that it has already stored.
    */
   static boolean repeatsAfter(@Nullable Throwable failure) {
     return failure instanceof NotLeader
@@ -71,7 +83,7 @@ public final class StoreRequest<R> implements WriterClient.Message {
     lastFailure = failure;
   }
 
-  @SuppressWarnings("unchecked") // The writer gives each request a result of its type.
+  @SuppressWarnings("unchecked") // The result of a request always has the request's result type.
   void complete(@Nullable Object result, @Nullable Throwable failure) {
     if (mayHaveTakenEffect && failure != null && mayHideEarlierAttempt(failure)) {
       callback.accept(
@@ -83,11 +95,16 @@ public final class StoreRequest<R> implements WriterClient.Message {
   }
 
   /**
-   * Whether the writer can return this failure although it has stored an earlier attempt.
+   * Returns true if the group's writer can return this failure even though it has stored an earlier
+   * attempt of the same request. There are two such cases:
    *
-   * <p>The writer refuses an evicted node without looking for its earlier attempts. A deletion or
-   * repair stores nothing that identifies its request. Example: a cleanup deletes a cart, the reply
-   * is lost, and the customer saves a new cart. The second attempt then has a conflict.
+   * <ul>
+   *   <li>The writer rejects the request of a node that has been evicted from the cluster without
+   *       looking for earlier attempts.
+   *   <li>A deletion or repair stores nothing that identifies its request, so a retry can conflict
+   *       with later writes. For example, a cleanup deletes a cart, the reply is lost, and the
+   *       customer saves a new cart. The second attempt of the deletion then fails with a conflict.
+   * </ul>
    */
   private boolean mayHideEarlierAttempt(Throwable failure) {
     if (failure instanceof SequenceConflict) {
@@ -97,7 +114,10 @@ public final class StoreRequest<R> implements WriterClient.Message {
         && refused.reason() == CommandRefused.Reason.EVICTED;
   }
 
-  /** Returns whether the deadline has passed. */
+  /**
+   * Fails the request if its deadline has passed, and returns true in that case. The error is
+   * {@code OutcomeUnknown} if any attempt may have taken effect.
+   */
   boolean failIfExpired(String group, long nowNanos) {
     if (deadlineNanos - nowNanos > 0) {
       return false;
@@ -107,7 +127,8 @@ public final class StoreRequest<R> implements WriterClient.Message {
             + group
             + " of the event store has not served a request within "
             + SettingsReader.text(timeout)
-            // A writer that rejects a request is running, and its error names the actual cause.
+            // Omit the advice about the quorum after Overloaded. A writer that rejects a request is
+            // running, and its error names the actual cause.
             + (lastFailure instanceof Overloaded
                 ? "."
                 : ". Check that a quorum of its replicas is running.")

@@ -3,23 +3,29 @@ package io.pekkoraft.internal.store.client;
 import java.time.Instant;
 import java.util.Set;
 
-/** An event as the event store holds it. */
+/** A serialized event with its metadata, as operator tools read it from the event store. */
 public interface StoredEvent extends StoredPayload {
-  /** The persistence id of its entity, without the namespace. */
+  /** Returns the persistence id of the event's entity, without the namespace. */
   String persistenceId();
 
-  /** The number of the event within its entity, from 1. */
+  /** Returns the sequence number of the event within its entity. Sequence numbers start at 1. */
   long sequenceNr();
 
-  /** Its place in the order of all events, which a query delivers as a {@code Sequence}. */
+  /**
+   * Returns the position of the event in the order of all events. Queries deliver this value as a
+   * {@code Sequence} offset.
+   */
   long offset();
 
-  /** The time of the write in whole milliseconds, by the clock of the leader's node. */
+  /**
+   * Returns the time of the write according to the clock of the leader's node, with millisecond
+   * precision.
+   */
   Instant timestamp();
 
-  /** The manifest of the event adapter; empty if there is none. */
+  /** Returns the manifest of the event adapter, or an empty string if there is no such manifest. */
   String adapterManifest();
 
-  /** The tags by which {@code eventsByTag} finds the event. */
+  /** Returns the tags under which {@code eventsByTag} finds the event. */
   Set<String> tags();
 }

@@ -3,16 +3,16 @@ package io.pekkoraft.internal.store.client;
 import org.apache.pekko.util.ByteString;
 
 /**
- * An event, a snapshot or a durable state in its serialized form. {@code EntityReader.deserialize}
- * returns the object.
+ * An event, a snapshot or a durable state in the serialized form in which the event store holds it.
+ * Use {@code EntityReader.deserialize} to obtain the application's object.
  */
 public interface StoredPayload {
-  /** The identifier of the Pekko serializer that has written {@link #bytes}. */
+  /** Returns the identifier of the Pekko serializer that produced {@link #bytes}. */
   int serializerId();
 
-  /** The manifest of that serializer, often a class name. */
+  /** Returns the serializer's manifest for the value, which is often a class name. */
   String manifest();
 
-  /** The output of the serializer. */
+  /** Returns the bytes that the serializer produced. */
   ByteString bytes();
 }

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.store.client;
 
 import java.time.Instant;
 
-/** A snapshot of a persistent actor, as the event store holds it. */
+/** A serialized snapshot of a persistent actor, as operator tools read it from the event store. */
 public interface StoredSnapshot extends StoredPayload {
-  /** The number of the last event that the snapshot includes. */
+  /** Returns the sequence number of the last event that the snapshot includes. */
   long sequenceNr();
 
-  /** The time at which it was saved, in whole milliseconds. */
+  /** Returns the time at which the snapshot was saved, with millisecond precision. */
   Instant timestamp();
 }

@@ -3,14 +3,20 @@ package io.pekkoraft.internal.store.client;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A durable state as the event store holds it. */
+/** A serialized durable state, as operator tools read it from the event store. */
 public interface StoredState extends StoredPayload {
-  /** The number of its last change, from 1. */
+  /**
+   * Returns the revision of the state, which is the number of its latest change. Revisions start at
+   * 1.
+   */
   long revision();
 
-  /** The time of that change, in whole milliseconds. */
+  /** Returns the time of the state's latest change, with millisecond precision. */
   Instant timestamp();
 
-  /** The tag by which {@code changes} finds the state, if it has one. */
+  /**
+   * Returns the tag under which the {@code changes} query finds the state, or empty if the state
+   * has no tag.
+   */
   Optional<String> tag();
 }

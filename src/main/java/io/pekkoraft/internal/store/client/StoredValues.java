@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.pekko.util.ByteString;
 
-/** Turns the records of the store into the values of the public API. */
+/**
+ * Converts the event store's records to the {@link StoredEvent}, {@link StoredSnapshot} and {@link
+ * StoredState} values that operator tools work with.
+ */
 public final class StoredValues {
   private StoredValues() {}
 
@@ -74,14 +77,20 @@ public final class StoredValues {
     return new Snapshot(snapshot.sequenceNr(), time, snapshot.payload());
   }
 
-  /** Empty for a deleted state. */
+  /**
+   * Converts the record of a durable state. Returns empty if the record is the tombstone of a
+   * deleted state.
+   */
   public static Optional<StoredState> state(StateRecord state) {
     var time = Instant.ofEpochMilli(state.timestamp());
     var tag = Optional.of(state.tag()).filter(text -> !text.isEmpty());
     return state.payload().map(payload -> new State(state.revision(), time, tag, payload));
   }
 
-  /** The payload of a value that this class has made. It is not copied. */
+  /**
+   * Returns the payload of a value without copying its bytes. The value must have been created by
+   * this class.
+   */
   public static Payload payloadOf(StoredPayload value) {
     return ((Serialized) value).payload();
   }

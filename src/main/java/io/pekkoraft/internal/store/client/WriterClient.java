@@ -26,15 +26,22 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of a node to the writer of one group. The requests that travel together are a
- * <em>list</em>. {@link RequestRetrier} takes each list to the leader, as it does with the commands
- * of a plain group (thesis §6.2). The requests that a list leaves unserved join a later one, until
- * they time out.
+ * An actor that sends this node's requests to the writer of one event group. The writer is the
+ * actor that serves the group's requests on the leader's node.
+ *
+ * <p>Requests wait in one {@link CallQueue} for each {@link Workload}, and are sent in
+ * <em>lists</em> of one or more requests. {@link RequestRetrier} finds the leader and delivers each
+ * list, as it does for the commands of any other Raft group (thesis §6.2). If a request of a list
+ * fails with an error that allows a retry, the request is sent again in a later list until it times
+ * out.
  */
 public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** An attempt gets a further second for this many bytes. */
+  /**
+   * The lowest transfer rate that is assumed for a large request. The timeout of an attempt is
+   * extended by one second for each multiple of this number of bytes.
+   */
   private static final int MIN_BYTES_PER_SECOND = 1 << 20;
 
   private final TimerScheduler<Message> timers;
@@ -46,16 +53,25 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   private boolean isFlushQueued;
   private long expiryCheckedAt;
 
-  /** Other classes send only {@link StoreRequest}s. */
+  /**
+   * A message to a {@link WriterClient}. Other classes send only {@link StoreRequest}s. The client
+   * sends the remaining messages to itself.
+   */
   public sealed interface Message extends DeadLetterSuppression
       permits StoreRequest, Answered, Due {}
 
   private record Answered(PeerReply reply) implements Message {}
 
   private enum Due implements Message {
-    /** Queues behind the calls in the mailbox, so that they share a list. */
+    /**
+     * Makes the client send the queued requests. This message is enqueued behind the requests that
+     * are already in the mailbox, so that those requests can share a list.
+     */
     FLUSH,
-    /** Only while requests wait, so an idle client has no timer. */
+    /**
+     * The timer message that triggers retries and checks for timeouts. It is scheduled only while
+     * requests are waiting, so an idle client has no timer.
+     */
     TICK
   }
 
@@ -77,8 +93,12 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   }
 
   /**
-   * @param setup its transport serves the search for the leader
-   * @param groups the number of clients on this node, which share its windows
+   * Returns the behavior of the client for one event group.
+   *
+   * @param setup the setup of the {@link RequestRetrier}. The transport in this setup is used to
+   *     find the leader, whereas {@code transport} delivers the lists
+   * @param groups the number of event groups. This node has one client for each group, and the
+   *     clients share the node's limits on requests in flight
    */
   public static Behavior<Message> create(ClientSetup setup, EventTransport transport, int groups) {
     Behavior<Message> started =
@@ -86,7 +106,8 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
             context ->
                 Behaviors.withTimers(
                     timers -> new WriterClient(context, timers, setup, transport, groups)));
-    // A call that an exception drops still ends, by the timeout of the EventRouter.
+    // Resume after an exception. If the exception has dropped a request, the fallback timeout of
+    // the EventRouter still completes that request.
     return ResumeOnFailure.around(Message.class, started);
   }
 
@@ -153,12 +174,18 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
     return setup.nanoTime().getAsLong();
   }
 
-  /** A list as one request of the {@link RequestRetrier}. */
+  /**
+   * Presents a list of requests to the {@link RequestRetrier} as a single request. Each attempt
+   * contains only the requests that earlier attempts have not completed.
+   */
   private final class RequestList implements PendingRequest.Callback<Done> {
     private final CallQueue queue;
     private final List<StoreRequest<?>> calls;
 
-    /** The latest that was sent. The retrier makes no other until it has ended. */
+    /**
+     * The most recent attempt that was sent, or null before the first attempt. The retrier starts
+     * no other attempt until this attempt has completed.
+     */
     private @Nullable ListAttempt attempt;
 
     RequestList(CallQueue queue, List<StoreRequest<?>> calls) {
@@ -206,7 +233,11 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
       end();
     }
 
-    /** The deadline may pass just before the attempt's own timeout, which then changes nothing. */
+    /**
+     * Gives the unanswered requests of the current attempt an unknown outcome, and fails the
+     * expired requests. The deadline of the list may pass just before the attempt's own timeout,
+     * which then has no further effect.
+     */
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
       if (attempt != null) {

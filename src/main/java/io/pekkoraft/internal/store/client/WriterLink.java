@@ -20,7 +20,12 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Takes a list to the writer of this node, or to the {@link EventServer} of another. */
+/**
+ * The {@link EventTransport} for one event group. It delivers a list of requests to the group's
+ * writer, which is the actor that serves requests on the leader's node. If the target peer runs on
+ * this node, the list is submitted directly. Otherwise the list is serialized and sent to the
+ * {@link EventServer} of the peer's node.
+ */
 final class WriterLink implements EventTransport {
   private final LocalAsk ask;
   private final Placement placement;
@@ -29,10 +34,13 @@ final class WriterLink implements EventTransport {
   private final ProjectionProtocol projections;
   private final long uid;
 
-  /** Empty without a cluster. */
+  /** This node's endpoint for calls to other nodes, or empty if the node runs without a cluster. */
   private final Optional<RaftNode> node;
 
-  /** Encodes and decodes large values, which would delay the peers on the event loops. */
+  /**
+   * The executor that encodes and decodes large values. On the event loops, this work would delay
+   * the Raft peers.
+   */
   private final Executor executor;
 
   WriterLink(
@@ -90,7 +98,7 @@ final class WriterLink implements EventTransport {
     var format = projections.requestFormat();
     var content = ListFormat.writeRequests(format, group, list, this::senderOf);
     if (list.hasEnded()) {
-      return; // None of its requests can be sent.
+      return; // All requests failed while they were being encoded, so there is nothing to send.
     }
     var calls = new ClockedCalls(node.orElseThrow(), EventServer.SERVICE);
     new MultipartCall(

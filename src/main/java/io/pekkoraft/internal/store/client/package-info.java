@@ -1,5 +1,7 @@
 /**
- * The event store as the plugins use it: serializes payloads, takes requests from any node to the
- * writer at their group's leader, and repeats them across elections.
+ * The client side of the event store, which the persistence plugins use, and the server that
+ * receives its requests from other nodes. This package serializes payloads, delivers requests from
+ * any node to the writer of their event group, and retries them across leader elections. The writer
+ * is the actor that serves a group's requests on the leader's node.
  */
 package io.pekkoraft.internal.store.client;

@@ -7,19 +7,31 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** How the application's objects become payloads, and how results get back to its threads. */
+/**
+ * Converts the application's objects to stored payloads and back, and hands results over to threads
+ * on which the application's callbacks may run. {@link PluginStore} implements this interface.
+ */
 public interface ApplicationValues {
-  /** See {@link PayloadCodec#encodeAsync(Object, Consumer)}. */
+  /**
+   * Serializes a value, checks that it can be deserialized, and passes the deserialized copy to
+   * {@code onReadBack}. See {@link PayloadCodec#encodeAsync(Object, Consumer)}.
+   */
   CompletableFuture<Payload> encode(Object value, Consumer<Object> onReadBack);
 
-  /** See {@link PayloadCodec#decodeAsync}. */
+  /** Deserializes a payload. See {@link PayloadCodec#decodeAsync}. */
   CompletionStage<Object> decode(Payload payload);
 
-  /** See {@link PayloadCodec#differenceOfRow}. */
+  /**
+   * Describes how a row of a view differs from its deserialized copy, or returns empty if there is
+   * no difference. See {@link PayloadCodec#differenceOfRow}.
+   */
   Optional<String> differenceOfRow(Object row, Object readBack);
 
   boolean hasAsyncSerializerFor(Object value);
 
-  /** Completes on a thread that the application's callbacks may use. */
+  /**
+   * Returns a stage that has the same outcome as {@code stage}, but completes on a thread on which
+   * the application's callbacks may run.
+   */
   <R> CompletionStage<R> forCaller(CompletionStage<R> stage);
 }

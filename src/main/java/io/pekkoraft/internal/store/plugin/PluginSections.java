@@ -13,9 +13,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * Finds the namespace of each section of the configuration that defines one of our plugins. A copy
- * must state its namespace itself: an implied or inherited one would mix the data of two tenants.
- * Thread-safe.
+ * Determines and validates the namespace of each configuration section that defines one of this
+ * library's persistence plugins. A namespace keeps the persistence ids and tags of one tenant apart
+ * from those of other tenants in the same event store.
+ *
+ * <p>An application creates a further plugin by copying a built-in section. Each copy must state
+ * its namespace explicitly, or, for a read journal, name its journal in {@code write-plugin}. For
+ * example, if the journal section of tenant B were a copy of the section of tenant A and inherited
+ * its namespace, the two tenants would silently share their data. This class rejects such a
+ * configuration. It is thread-safe.
  */
 public final class PluginSections {
   public static final String JOURNAL = "pekko-raft.persistence.journal";
@@ -29,14 +35,20 @@ public final class PluginSections {
   private static final String NAMESPACE = "namespace";
   private static final String WRITE_PLUGIN = "write-plugin";
 
-  /** A copy of a section has the same values, from the same lines. */
+  /**
+   * A setting that determines the namespace of a section, together with the place in the
+   * configuration where it is written. If two sections have equal statements, they have inherited
+   * the value from the same line.
+   */
   private record Statement(String pluginClass, String value, ConfigOrigin origin) {}
 
   private final Config config;
   private final Map<Statement, String> statedBy = new ConcurrentHashMap<>();
 
   /**
-   * @throws IllegalArgumentException if {@link #namespaceOf} or {@link SkipList} refuses a section
+   * Checks all plugin sections in {@code config}.
+   *
+   * @throws IllegalArgumentException if {@link #namespaceOf} or {@link SkipList} rejects a section
    *     of {@code config}
    */
   PluginSections(Config config) {
@@ -46,8 +58,8 @@ public final class PluginSections {
 
   private void checkAll(ConfigObject parent, String prefix) {
     for (var key : new TreeSet<>(parent.keySet())) {
-      // A block with the library's own section is the configuration of some actor system, which is
-      // checked where that starts.
+      // Skip a block that has its own "pekko-raft" section. Such a block is the configuration of an
+      // actor system, and is checked when that system starts.
       if (parent.get(key) instanceof ConfigObject child && !child.containsKey("pekko-raft")) {
         var path = prefix + ConfigUtil.joinPath(key);
         if (definesPlugin(child, "") && !isLifted(path, child)) {
@@ -60,8 +72,10 @@ public final class PluginSections {
   }
 
   /**
-   * After {@code getConfig("shop").withFallback(all)}, a section is there with and without that
-   * prefix. A plugin that is started under the longer path is still checked then.
+   * Returns true if an identical section also exists under a shorter suffix of {@code path}. This
+   * happens after {@code getConfig("shop").withFallback(all)}, which leaves each section in the
+   * configuration both with and without the prefix {@code shop}. The section with the longer path
+   * is then skipped at startup, but it is still checked if a plugin is started under that path.
    */
   private boolean isLifted(String path, ConfigObject section) {
     var keys = ConfigUtil.splitPath(path);
@@ -75,15 +89,22 @@ public final class PluginSections {
         && String.valueOf(section.get("class").unwrapped()).startsWith(PLUGINS + kind);
   }
 
-  /** The id of the journal whose event adapters a read journal applies. */
+  /**
+   * Returns the plugin id of the journal whose event adapters the read journal with the given
+   * section applies. This is the setting {@code write-plugin}, or the default journal if the
+   * setting is absent.
+   */
   public static String writePluginOf(Config section) {
     return section.hasPath(WRITE_PLUGIN) ? section.getString(WRITE_PLUGIN) : JOURNAL;
   }
 
   /**
-   * @param section need not be in the actor system's configuration: Pekko also accepts one at run
-   *     time
-   * @throws IllegalArgumentException unless the section has exactly one valid namespace
+   * Returns the namespace of the plugin that is defined by {@code section} at {@code path}.
+   *
+   * @param section the configuration of the plugin. It does not have to be part of the actor
+   *     system's configuration, because Pekko also accepts a plugin configuration at run time
+   * @throws IllegalArgumentException if the section's namespace is missing, invalid, inherited from
+   *     another section, or different from the namespace of its {@code write-plugin}
    */
   Namespace namespaceOf(String path, Config section) {
     var isQuery = definesPlugin(section.root(), "query");

@@ -22,7 +22,11 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.jspecify.annotations.Nullable;
 
-/** What the plugins of one actor system share. Thread-safe. */
+/**
+ * The extension that holds everything the persistence plugins of one actor system share, such as
+ * the client of the event store, the payload codec and the readers of queries. Each plugin accesses
+ * these services through its {@link PluginStore}. This class is thread-safe.
+ */
 public final class PluginServices implements Extension {
   private static final ExtensionKey<PluginServices> ID = new ExtensionKey<>(PluginServices::new);
 
@@ -68,13 +72,19 @@ public final class PluginServices implements Extension {
     return ID.apply(Adapter.toTyped(system.classicSystem()));
   }
 
-  /** Does not start the plugins. */
+  /**
+   * Returns the readers of the queries that are running on this node, for status reports. If this
+   * extension has not been started, the method returns an empty list and does not start it.
+   */
   public static List<FeedReader> runningReaders(ActorSystem<?> system) {
     var started = system.hasExtension(ID) ? get(system).readers : null;
     return started == null ? List.of() : started.running();
   }
 
-  /** Called once, while the actor system starts. */
+  /**
+   * Connects the plugins to the event store, and creates the readers for queries. This method is
+   * called once, while the actor system starts.
+   */
   public void connect(EventClient client, long maxReaderBytes) {
     var clock = clock();
     var host = new ActorHost(system, "raft-readers", () -> clock.read().millis());
@@ -87,7 +97,7 @@ public final class PluginServices implements Extension {
   }
 
   NodeReaders readers() {
-    client(); // Throws unless connected.
+    client(); // Throws if connect() has not been called.
     return readers;
   }
 

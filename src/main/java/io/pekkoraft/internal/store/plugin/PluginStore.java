@@ -24,7 +24,11 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import scala.util.Try;
 
-/** The event store as one plugin uses it, with the settings of its section. Thread-safe. */
+/**
+ * Gives one persistence plugin access to the event store. It combines the settings of the plugin's
+ * configuration section, such as its namespace and dispatcher, with the {@link PluginServices} that
+ * all plugins of the actor system share. This class is thread-safe.
+ */
 public final class PluginStore implements ApplicationValues {
   private static final String DISPATCHER = "replay-dispatcher";
 
@@ -43,15 +47,20 @@ public final class PluginStore implements ApplicationValues {
     this.executor = shared.system.dispatchers().lookup(DispatcherSelector.fromConfig(dispatcher));
   }
 
-  /** Takes the arguments that Pekko passes to a plugin. */
+  /**
+   * Creates the store for a plugin from the configuration section and the configuration path that
+   * Pekko passes to the plugin's constructor.
+   */
   public static PluginStore of(ClassicActorSystemProvider system, Config section, String path) {
     return new PluginStore(PluginServices.get(system), section, path);
   }
 
   /**
-   * For a tool that works on the data of a plugin.
+   * Creates the store for the plugin with the given id, for use by a tool that works on that
+   * plugin's data.
    *
-   * @throws IllegalArgumentException unless the id is that of a replicated plugin
+   * @throws IllegalArgumentException if {@code pluginId} is not the id of one of this library's
+   *     replicated plugins
    */
   public static PluginStore of(ClassicActorSystemProvider system, String pluginId) {
     var config = system.classicSystem().settings().config();
@@ -62,17 +71,19 @@ public final class PluginStore implements ApplicationValues {
     return of(system, config.getConfig(pluginId), pluginId);
   }
 
-  /** For the default journal. */
+  /** Creates the store for the default journal, {@code pekko-raft.persistence.journal}. */
   public static PluginStore get(ClassicActorSystemProvider system) {
     var config = system.classicSystem().settings().config();
     return of(system, config.getConfig(PluginSections.JOURNAL), PluginSections.JOURNAL);
   }
 
   /**
-   * Requests carry qualified names.
+   * Returns the namespace of the plugin. Callers must qualify persistence ids, entity types and
+   * tags with this namespace before they use them in requests.
    *
-   * @throws IllegalArgumentException if the section was passed at run time, and is refused. If the
-   *     plugin's constructor threw instead, its actors would get no answer
+   * @throws IllegalArgumentException if the plugin's section was passed to Pekko at run time and
+   *     has no valid namespace. The error is thrown here because the plugin's actors would receive
+   *     no reply if the plugin's constructor threw it
    */
   public Namespace namespace() {
     return namespace.get();
@@ -94,7 +105,10 @@ public final class PluginStore implements ApplicationValues {
     return shared.readers();
   }
 
-  /** How long a request is repeated. */
+  /**
+   * Returns the time for which a request to the event store is retried before it fails ({@code
+   * pekko-raft.persistence.timeout}).
+   */
   public Duration timeout() {
     return shared.timeout;
   }
@@ -124,12 +138,15 @@ public final class PluginStore implements ApplicationValues {
     return shared.gaps;
   }
 
-  /** Runs the steps that serialize. A slow serializer must not hold up the plugin's one actor. */
+  /**
+   * Returns the executor on which values are serialized. A plugin has only one actor, which a slow
+   * serializer must not block.
+   */
   public Executor serializers() {
     return shared.serializers;
   }
 
-  /** Serializes a value, and checks that it can be read back. */
+  /** Serializes a value, and checks that it can be deserialized again. */
   public CompletableFuture<Payload> encode(Object value) {
     return bounded(shared.codec.encodeAsync(value));
   }
@@ -149,7 +166,10 @@ public final class PluginStore implements ApplicationValues {
     return shared.codec.differenceOfRow(row, readBack);
   }
 
-  /** An {@code AsyncSerializer} that never answers would hold up all later calls for its id. */
+  /**
+   * Applies the plugin's timeout to the result of a serializer. Without a timeout, an {@code
+   * AsyncSerializer} that never completes would block all later calls for the same persistence id.
+   */
   private <R> CompletableFuture<R> bounded(CompletableFuture<R> result) {
     return result.isDone()
         ? result
@@ -158,22 +178,33 @@ public final class PluginStore implements ApplicationValues {
             .whenCompleteAsync((value, failure) -> {}, executor);
   }
 
-  /** See {@link EventClient#ask}. Callbacks must not run serializers or other application code. */
+  /**
+   * Sends a request to the event store with the plugin's timeout. See {@link EventClient#ask}.
+   * Callbacks on the returned stage must not run serializers or other application code.
+   */
   public <R> CompletionStage<R> ask(IdRequest<R> request) {
     return client().ask(request, shared.timeout);
   }
 
-  /** The counters for the writes of a persistence id. */
+  /**
+   * Returns the counters that record the writes for the entity type of the given persistence id.
+   */
   public EntityTraffic.Counters countersOf(String persistenceId) {
     return shared.traffic.of(PersistenceIds.typeOf(persistenceId));
   }
 
-  /** For deserialization, and for callbacks of the application. */
+  /**
+   * Returns the plugin's {@code replay-dispatcher}, which runs deserialization and the
+   * application's callbacks.
+   */
   public Executor executor() {
     return executor;
   }
 
-  /** Completes on the executor and in the caller's trace, for callbacks of the application. */
+  /**
+   * Returns a stage that has the same outcome as {@code stage}, and is safe for the application's
+   * callbacks. It completes on {@link #executor} and in the caller's trace context.
+   */
   @Override
   public <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {
     var result = new CompletableFuture<R>();
@@ -181,7 +212,10 @@ public final class PluginStore implements ApplicationValues {
     return result;
   }
 
-  /** Unlike Scala's own conversion, this one unwraps a {@code CompletionException}. */
+  /**
+   * Converts a stage to a Scala future. Unlike Scala's own conversion, this method unwraps a {@code
+   * CompletionException}, so the future fails with the original cause.
+   */
   public static <R> scala.concurrent.Future<R> toScala(CompletionStage<R> stage) {
     var promise = scala.concurrent.Promise.<R>apply();
     stage.whenComplete(

@@ -15,23 +15,37 @@ import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands the events that were read together with a snapshot to the journal, so that Pekko's three
- * calls for a recovery cost one request. Thread-safe.
+ * Reduces the recovery of an entity to a single request to the event store, if its events fit into
+ * one page. Pekko recovers an entity with three calls: it loads the snapshot, reads the highest
+ * sequence number, and replays the events. The snapshot store reads the first page of events
+ * together with the snapshot and leaves the page here, and the journal then answers the other two
+ * calls from that page.
  *
- * <p>A page serves only a recovery that had begun before the page was requested, and only if no
- * write of this journal to its id has ended since. Dropping a page is always safe: the journal then
- * asks the store.
+ * <p>A page must not be outdated. It is therefore used only for a recovery that started before the
+ * page was requested, and only if this node's journal has not completed a write for the persistence
+ * id since then. Dropping a page is always safe, because the journal then reads from the store.
+ * This class is thread-safe.
  */
 public final class RecoveryPrefetch {
-  /** An estimate for an empty page, and for the reference to its actor. */
+  /**
+   * The estimated size of an entry with an empty page, including the reference to its actor, in
+   * bytes.
+   */
   private static final int OVERHEAD_BYTES = 1024;
 
   private final long maxBytes;
 
-  /** Concurrent, so that a write takes no lock. */
+  /**
+   * The prefetches by persistence id. The map is concurrent, so that a write can check it without
+   * acquiring the lock.
+   */
   private final Map<String, Prefetch> byId = new ConcurrentHashMap<>();
 
-  /** The same values, the oldest first. An actor that stops while it recovers leaves its own. */
+  /**
+   * The same prefetches as in {@link #byId}, by recovering actor and with the oldest first. The
+   * oldest are evicted when memory is short, which also removes the prefetch that an actor leaves
+   * behind if it stops during its recovery.
+   */
   private final Map<ActorRef, Prefetch> byActor = new LinkedHashMap<>();
 
   private long usedBytes;
@@ -40,13 +54,16 @@ public final class RecoveryPrefetch {
     final String id;
     final ActorRef actor;
 
-    /** Null while the request is under way. */
+    /** The prefetched page, or null while the request is in flight. */
     @Nullable EventPage page;
 
     long fromSequenceNr;
     long bytes;
 
-    /** Whether the actor has claimed the page. Only then may a replay take it. */
+    /**
+     * True if the recovering actor has read its highest sequence number from this page. Only then
+     * may a replay use the page.
+     */
     boolean isHighestTaken;
 
     Prefetch(String id, ActorRef actor) {
@@ -59,7 +76,11 @@ public final class RecoveryPrefetch {
     this.maxBytes = maxBytes;
   }
 
-  /** Call it before the request is sent. Returns the consumer of the result. */
+  /**
+   * Registers a prefetch for the recovery of {@code actor}, and returns the callback that stores
+   * the result of the request. Call this method before the request is sent, so that a concurrent
+   * write can discard the prefetch.
+   */
   public synchronized Consumer<LoadedEntity> begin(String id, ActorRef actor) {
     discard(id);
     discardOf(actor);
@@ -70,7 +91,10 @@ public final class RecoveryPrefetch {
     return loaded -> fill(prefetch, loaded);
   }
 
-  /** A result whose entry was discarded meanwhile may lack a write, and is dropped. */
+  /**
+   * Stores the page of a completed request. If the prefetch has been discarded in the meantime, the
+   * page may be missing a write, so it is dropped.
+   */
   private synchronized void fill(Prefetch prefetch, LoadedEntity loaded) {
     if (byId.get(prefetch.id) == prefetch) {
       prefetch.page = loaded.page();
@@ -84,7 +108,11 @@ public final class RecoveryPrefetch {
     }
   }
 
-  /** The events from another node share the array of its reply, which also has the snapshot. */
+  /**
+   * Estimates how many bytes of heap a page retains. Events that were received from another node
+   * share the array of that node's reply, which also contains the snapshot, so the whole array
+   * counts.
+   */
   private static long retainedBy(EventPage page) {
     var bytes = 0L;
     var largestArray = 0;
@@ -110,8 +138,9 @@ public final class RecoveryPrefetch {
   }
 
   /**
-   * The highest sequence number, if it was read for this actor. Any other page of the id is
-   * dropped, because the replay that follows does not name its actor.
+   * Returns the highest sequence number of the persistence id if a page was prefetched for this
+   * actor, and otherwise empty. A prefetch that cannot be used for this call is dropped, because
+   * the replay that follows does not identify its actor and could otherwise use the wrong page.
    */
   public synchronized Optional<Long> takeHighest(String id, ActorRef actor) {
     var prefetch = byId.get(id);
@@ -129,7 +158,11 @@ public final class RecoveryPrefetch {
     return Optional.of(prefetch.page.highestSequenceNr());
   }
 
-  /** The first page of a replay from the snapshot to the highest sequence number. */
+  /**
+   * Removes and returns the prefetched page as the first page of a replay. The result is empty
+   * unless {@link #takeHighest} has used the page, and the replay covers exactly the range from the
+   * snapshot to the highest sequence number and allows all events of the page.
+   */
   public synchronized Optional<EventPage> takePage(Replay range) {
     var prefetch = byId.get(range.persistenceId());
     if (prefetch == null || !prefetch.isHighestTaken) {
@@ -144,14 +177,21 @@ public final class RecoveryPrefetch {
                     && range.max() >= page.events().size());
   }
 
-  /** Call it when a write or deletion has ended, before the journal's next call for the id. */
+  /**
+   * Discards the prefetch for a persistence id. The journal must call this method when a write or
+   * deletion has completed or failed, before its next call for that id starts.
+   */
   public void discard(String id) {
     if (byId.containsKey(id)) {
       remove(byId.get(id));
     }
   }
 
-  /** Call it when an actor may have begun another recovery. A restart keeps the reference. */
+  /**
+   * Discards the prefetch for an actor. Call this method whenever the actor may have started
+   * another recovery. A restarted actor keeps its {@code ActorRef}, so it could otherwise use the
+   * page of its previous recovery.
+   */
   public synchronized void discardOf(ActorRef actor) {
     remove(byActor.get(actor));
   }

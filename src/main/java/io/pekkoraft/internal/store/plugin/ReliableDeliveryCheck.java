@@ -6,10 +6,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Pekko's producers with several messages under way lose one if they miss the reply to its write:
- * the queue answers a repetition only for the newest message, whose confirmation also clears the
- * older ones. So a producer must stop instead of repeating a write, and before the journal gives
- * that write up and goes on with the next. Its successor delivers all that is stored.
+ * Rejects, at startup, settings with which Pekko's reliable delivery could lose messages while the
+ * journal waits for a quorum.
+ *
+ * <p>The sharding and work-pulling producers write several messages to their durable queue
+ * concurrently. If such a producer misses the reply to a write and retries it, the message can be
+ * lost: the queue answers a retry only for the newest message, and the confirmation of that message
+ * also removes the older messages from the queue.
+ *
+ * <p>A producer must therefore stop instead of retrying a write. It must also stop before the
+ * journal gives up on that write and continues with the next write. The restarted producer then
+ * delivers all stored messages.
  */
 public final class ReliableDeliveryCheck {
   public static final List<String> QUEUES =
@@ -20,8 +27,12 @@ public final class ReliableDeliveryCheck {
   private ReliableDeliveryCheck() {}
 
   /**
-   * @param writeTimeout after which the journal fails a write that may still be stored
-   * @throws IllegalArgumentException if a producer could lose a message
+   * Checks that each durable queue makes only one attempt, and that its request timeout is shorter
+   * than {@code writeTimeout}.
+   *
+   * @param writeTimeout the time after which the journal fails a write, although the write may
+   *     still be stored
+   * @throws IllegalArgumentException if the settings could make a producer lose a message
    */
   static void run(Config config, Duration writeTimeout) {
     for (var queue : QUEUES.stream().filter(config::hasPath).toList()) {

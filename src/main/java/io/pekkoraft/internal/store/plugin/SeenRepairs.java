@@ -6,20 +6,35 @@ import java.util.WeakHashMap;
 import org.apache.pekko.actor.ActorRef;
 
 /**
- * Remembers the last repair that each actor's recovery has seen, for its {@link Fenced} requests. A
- * plugin does not learn that an actor has stopped, so the references are weak. Thread-safe.
+ * Remembers, for each persistent actor, which repair of its entity was the latest when the actor
+ * recovered. A repair is a change that a tool makes to the stored data without the actor, and it is
+ * identified by its offset.
+ *
+ * <p>The plugins add this offset to the actor's {@link Fenced} requests, such as saving a snapshot
+ * or deleting events. The store rejects these requests if the entity has been repaired again since,
+ * so that an actor with an outdated state cannot undo the repair.
+ *
+ * <p>The actors are referenced weakly, because a plugin is not notified when an actor stops. This
+ * class is thread-safe.
  */
 public final class SeenRepairs {
   private record Seen(String id, long repairedAt) {}
 
   private final Map<ActorRef, Seen> byActor = new WeakHashMap<>();
 
-  /** Call it when an actor has asked for its snapshot, whether or not there is one. */
+  /**
+   * Records the offset of the last repair that an actor has seen. Call this method whenever the
+   * actor has loaded its snapshot, even if no snapshot was found.
+   */
   public synchronized void update(ActorRef actor, String id, long repairedAt) {
     byActor.put(actor, new Seen(id, repairedAt));
   }
 
-  /** A sender that has not recovered the id, such as a tool, is not fenced. */
+  /**
+   * Returns the offset of the last repair that the actor saw when it recovered the given id. For a
+   * sender that has not recovered the id, such as a tool, the result is {@link Fenced#UNFENCED},
+   * which disables the check.
+   */
   public synchronized long of(ActorRef actor, String id) {
     var seen = byActor.get(actor);
     return seen != null && seen.id().equals(id) ? seen.repairedAt() : Fenced.UNFENCED;

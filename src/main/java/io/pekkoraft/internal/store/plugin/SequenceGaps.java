@@ -7,24 +7,38 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the gaps in sequence numbers that Pekko allows from events that the store has lost. An
- * actor counts ahead of its journal only after a rejected write, or after it has recovered from a
- * snapshot that is ahead. The journal of its actor system sees both. Thread-safe.
+ * Distinguishes the gaps in sequence numbers that Pekko allows from gaps that mean that the store
+ * has lost events. The journal uses this class to compute the stored sequence number that each
+ * write must expect.
  *
- * <p>A journal does not learn that an actor has stopped, so only the latest ids are kept. A
- * forgotten gap fails one write, and the actor recovers.
+ * <p>An actor's sequence number runs ahead of its stored events in only two cases: after a rejected
+ * write, and after a recovery from a snapshot that is ahead of the events. The journal of the
+ * actor's own actor system observes both cases and records them here. For example, if event 5 is
+ * rejected, the write of event 6 must expect 4 as the highest stored number. Without a recorded
+ * gap, the write expects 5, and fails if the store has only 4.
+ *
+ * <p>A journal is not notified when an actor stops, so only the most recently used ids are kept. If
+ * a gap has been forgotten, one write fails and the actor has to recover. This class is
+ * thread-safe.
  */
 public final class SequenceGaps {
   private static final int MAX_IDS = 1 << 16;
 
-  /** The numbers after {@code stored}, through {@code counted}, have no events. */
+  /**
+   * A range of sequence numbers that an actor has used, but for which no events are stored. It
+   * extends from {@code stored} (exclusive) to {@code counted} (inclusive).
+   */
   private record Gap(long stored, long counted) {}
 
   private record Writer(String id, String uuid) {}
 
   private final Map<String, Gap> gaps = latest();
 
-  /** A second actor that fills a gap closes it only for the id. */
+  /**
+   * The gap of each individual actor, by persistence id and writer UUID. If a second actor with the
+   * same id fills a gap, the gap is removed only from {@link #gaps}. The first actor's next write
+   * then still expects the old sequence number, and fails.
+   */
   private final Map<Writer, Gap> gapsOfWriters = latest();
 
   private final Set<String> idsOfJournal = Collections.newSetFromMap(latest());
@@ -38,18 +52,25 @@ public final class SequenceGaps {
     };
   }
 
-  /** Records that an actor has counted to {@code counted}, and its events end at {@code stored}. */
+  /**
+   * Records that an actor has reached the sequence number {@code counted}, while the last stored
+   * event of its persistence id has the number {@code stored}.
+   */
   public synchronized void update(String id, long stored, long counted) {
     idsOfJournal.add(id);
     if (counted > stored) {
       gaps.put(id, new Gap(stored, counted));
     } else {
-      // Another actor that only reads this id does not close the writer's gap.
+      // Keep the gap if the stored number is unchanged, so that the recovery of another actor that
+      // only reads this id does not remove the writing actor's gap.
       gaps.computeIfPresent(id, (same, gap) -> gap.stored() == stored ? gap : null);
     }
   }
 
-  /** Like the other {@code update}, after a write of the actor with the uuid {@code writer}. */
+  /**
+   * Records the sequence numbers like {@link #update(String, long, long)} after a write, and also
+   * records the gap for the individual actor with the writer UUID {@code writer}.
+   */
   public synchronized void update(String id, String writer, long stored, long counted) {
     update(id, stored, counted);
     if (counted > stored) {
@@ -59,7 +80,11 @@ public final class SequenceGaps {
     }
   }
 
-  /** The number of the last event of an actor that has counted to {@code counted}. */
+  /**
+   * Returns the sequence number of the last event that must be stored if the actor with the writer
+   * UUID {@code writer} has reached the number {@code counted}. The result equals {@code counted}
+   * unless that number is within a known gap.
+   */
   public synchronized long storedAt(String id, String writer, long counted) {
     return storedAt(gapsOfWriters.getOrDefault(new Writer(id, writer), gaps.get(id)), counted);
   }
@@ -68,7 +93,12 @@ public final class SequenceGaps {
     return gap != null && counted <= gap.counted() ? Math.min(counted, gap.stored()) : counted;
   }
 
-  /** Like {@link #storedAt}, but 0 if the actor may use another journal. */
+  /**
+   * Returns the sequence number that the stored events must have reached before a snapshot or a
+   * deletion at the number {@code counted} is allowed. Known gaps are taken into account as in
+   * {@link #storedAt}. The result is 0 if the journal has no record of the id, because the actor
+   * may then be using a different journal.
+   */
   public synchronized long requiredAt(String id, long counted) {
     return idsOfJournal.contains(id) ? storedAt(gaps.get(id), counted) : 0;
   }

@@ -5,17 +5,21 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The events or durable states that the queries of a plugin skip if they can't be deserialized.
+ * The parsed setting {@code skip-unreadable} of a plugin. It lists the events or durable states
+ * that the plugin's queries skip, instead of failing, if they cannot be deserialized.
  *
- * @param setting the full path of the list in the configuration
- * @param names see {@link #nameOf}
+ * @param setting the full configuration path of the setting, for use in messages
+ * @param names the listed entries, such as {@code Cart|1#10}. See {@link #nameOf}
  */
 public record SkipList(String setting, Set<String> names) {
   private static final String KEY = "skip-unreadable";
   private static final Pattern NAME = Pattern.compile("(?s).+#[1-9][0-9]*");
 
   /**
-   * @throws IllegalArgumentException if a name is malformed
+   * Reads the setting from the plugin section at {@code path}. The list is empty if the setting is
+   * absent.
+   *
+   * @throws IllegalArgumentException if a name in the list is malformed
    */
   static SkipList of(String path, Config section) {
     var setting = path + "." + KEY;
@@ -33,7 +37,11 @@ public record SkipList(String setting, Set<String> names) {
     return new SkipList(setting, names);
   }
 
-  /** The id has its namespace, so a copied section skips nothing of another tenant. */
+  /**
+   * Returns the name by which the setting refers to an event or a revision: the persistence id,
+   * {@code #}, and the sequence number or revision. The id includes its namespace, so a section
+   * that is copied for another tenant does not skip any entries of that tenant.
+   */
   public static String nameOf(String qualifiedId, long number) {
     return qualifiedId + "#" + number;
   }

@@ -1,6 +1,7 @@
 /**
- * The replicated journal, read journal, snapshot store and durable state store for Pekko
- * Persistence. They serialize payloads, keep the calls of each persistence id in order, and leave
- * the rest to the event store. {@code pekko-raft-persistence.conf} defines them.
+ * The Pekko Persistence plugins that are backed by the replicated event store: the journal, the
+ * read journal, the snapshot store and the durable state store. The plugins serialize payloads and
+ * keep the calls for each persistence id in order, and they delegate everything else to the event
+ * store. They are configured in {@code pekko-raft-persistence.conf}.
  */
 package io.pekkoraft.internal.store.plugin;

@@ -13,7 +13,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs tasks in an actor on the peers' dispatcher. Tasks must not block. */
+/**
+ * The production {@link ReaderHost}. It runs the tasks of a node's query readers one at a time in
+ * an actor. The actor uses the same dispatcher as the Raft peers, so tasks must not block.
+ */
 public final class ActorHost implements ReaderHost {
   private static final Logger LOG = LoggerFactory.getLogger(ActorHost.class);
 
@@ -22,7 +25,9 @@ public final class ActorHost implements ReaderHost {
   private final MessageBatcher<Runnable> tasks;
 
   /**
-   * @param wallClock returns milliseconds since 1970
+   * Creates the host and spawns its actor.
+   *
+   * @param wallClock returns the current time in milliseconds since 1970
    */
   public ActorHost(ActorSystem<?> system, String actorName, LongSupplier wallClock) {
     this.system = system;

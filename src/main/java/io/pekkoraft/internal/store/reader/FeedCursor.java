@@ -13,7 +13,10 @@ import java.util.LinkedList;
 import java.util.Optional;
 
 /**
- * The position of a reader in one feed of one group, and the entries that it has read ahead.
+ * The position of a {@link FeedReader} in one feed of one event group, together with a buffer of
+ * the entries that have been read ahead. A feed is the ordered sequence of entries that a query
+ * reads, such as all events with one tag. The reader has one cursor for each feed and group, and
+ * merges their entries by offset.
  *
  * <pre>
  *   delivered │ buffer │ to be fetched │ no entries │ unknown
@@ -21,13 +24,21 @@ import java.util.Optional;
  *                   readTo         changedTo    watermark
  * </pre>
  *
- * <p>The cursor fetches only until {@code readTo} has reached {@code changedTo}. Otherwise it is
- * complete up to the watermark, which moves without a request of this cursor. A live cursor that
- * keeps up does not fetch at all, because its pages come with the replies to the {@link
- * GroupWatch}.
+ * <p>The <em>watermark</em> is the offset up to which the group will commit no further write. The
+ * node learns of new writes and of the watermark through the {@link GroupWatch}, which sends a long
+ * poll (a <em>watch</em>) to the group's <em>writer</em>, the actor that serves requests on the
+ * leader's node.
+ *
+ * <p>The cursor fetches pages only until {@code readTo} has reached {@code changedTo}. From then
+ * on, it has read all entries up to the watermark, which advances without any request from this
+ * cursor. The cursor of a live query that keeps up with the writes does not fetch at all, because
+ * its pages arrive with the replies to the watch.
  */
 final class FeedCursor {
-  /** Pages double from this size, so a reader that stalls early has fetched little. */
+  /**
+   * The size limit of the first page, in bytes. The limit doubles with each fetch, so little data
+   * is fetched for a reader whose consumer stalls early.
+   */
   private static final int FIRST_PAGE_BYTES = 8 << 10;
 
   final FeedReader reader;
@@ -35,47 +46,72 @@ final class FeedCursor {
   final GroupWatch group;
 
   private final NodeReaders readers;
-  private final Deque<Entry> buffer = new LinkedList<>(); // It shrinks when it is cleared.
+  // Unlike an ArrayDeque, a LinkedList releases its memory when it is cleared.
+  private final Deque<Entry> buffer = new LinkedList<>();
 
   /**
-   * The entries up to this offset are delivered or in the buffer. It falls only when the buffer is
-   * dropped.
+   * The offset up to which all entries have been delivered or are in the buffer. It decreases only
+   * when the buffer is dropped.
    */
   private long readTo;
 
-  /** The feed has no entry between this offset and the group's watermark. */
+  /**
+   * The offset of the latest write that may have added an entry to the feed. The feed has no
+   * entries between this offset and the group's watermark.
+   */
   private long changedTo;
 
-  /** Each fetch names it, so that the group can tell if its history no longer has this offset. */
+  /**
+   * The offset of the last entry that was delivered. Each fetch includes this offset, so that the
+   * group can reject the fetch if its history no longer contains the offset, for example after a
+   * restore from a backup.
+   */
   private long lastDelivered;
 
-  /** The sequence numbers that a feed of one id has still to deliver. */
+  /**
+   * The sequence numbers that remain to be delivered. They are used only if the feed contains the
+   * events of a single persistence id.
+   */
   private SequenceRange numbers;
 
   private int pageBytes = FIRST_PAGE_BYTES;
   private int lastPageEntries;
 
-  /** The size of the entry after {@link #readTo} if it did not fit or was dropped; otherwise 0. */
+  /**
+   * The size of the first entry after {@link #readTo}, in bytes, if that entry did not fit into the
+   * last page or was dropped from the buffer. Otherwise it is 0.
+   */
   private int nextBytes;
 
-  /** From queueing a fetch until its answer. With one at a time, the pages arrive in order. */
+  /**
+   * True from the time a fetch is queued until its response arrives. The cursor has only one fetch
+   * at a time, so that the pages arrive in order.
+   */
   private boolean isFetching;
 
-  /** Whether that fetch still waits in its {@link FetchQueue}. */
+  /** True while the cursor's fetch is waiting in a {@link FetchQueue} and has not been sent yet. */
   private boolean isQueued;
 
-  /** Reading ahead again would only displace the pages of another reader. */
+  /**
+   * True if the buffer was dropped to free memory, and no fetch has been queued since. The cursor
+   * then does not read ahead, because that would only displace the pages of another reader.
+   */
   private boolean wasDropped;
 
-  /** Whether a page may have events whose deletion was acknowledged before the query began. */
+  /**
+   * True if a page could still come from a deposed writer, and so contain events whose deletion was
+   * acknowledged before the query started. In that case, the next fetch first reads the group's
+   * last offset linearizably.
+   */
   private boolean mayReadStale;
 
-  /** Whether the cursor had read all earlier writes when it learned of the latest one. */
+  /** True if the cursor had already read all earlier writes when it learned of the latest write. */
   private boolean keepsUp;
 
   /**
-   * The cursor fetches its first page itself. That fetch observes {@link #mayReadStale}, and fails
-   * only this reader if the name of the feed is invalid.
+   * True once the cursor has received a page. The cursor must fetch its first page itself instead
+   * of receiving it with a watch. Its own fetch takes {@link #mayReadStale} into account, and if
+   * the name of the feed is invalid, that fetch fails only this reader.
    */
   private boolean hasReceivedPage;
 
@@ -89,7 +125,8 @@ final class FeedCursor {
     this.readTo = rest.after();
     this.numbers = rest.numbers();
     this.changedTo = group.lastOffset();
-    // A projection gets deleted events anyway, except those of the entities that it ignores.
+    // A stale read does not matter to a projection, which receives deleted events anyway. The
+    // exception is the events of removed entities that the projection must ignore.
     this.mayReadStale = !reader.isForProjection() || rest.after() < reader.removedTo(feed);
   }
 
@@ -98,8 +135,9 @@ final class FeedCursor {
   }
 
   /**
-   * Records a write that may concern the feed. Call it before the group's watermark moves: the
-   * cursor skips to the old watermark here, and with the new one it would skip that write.
+   * Records a write at {@code offset} that may have added entries to the feed. Call this method
+   * before the group's watermark is advanced. A cursor that is up to date skips ahead to the
+   * current watermark here, so with the new watermark it would skip the write.
    */
   void changedUpTo(long offset) {
     keepsUp = !isBehind();
@@ -108,8 +146,10 @@ final class FeedCursor {
   }
 
   /**
-   * Has each fetch reach an offset that was read linearizably. A deposed writer lacks it, and can't
-   * answer. An idle one may not know for long that it is deposed.
+   * Makes the cursor fetch up to {@code lastOffset}, which the caller has read linearizably. This
+   * prevents stale reads, because a deposed writer that has not reached this offset cannot answer
+   * such a fetch. The check is needed because an idle writer may not notice for a long time that it
+   * has been deposed.
    */
   void requireWritesUpTo(long lastOffset) {
     changedUpTo(lastOffset);
@@ -128,12 +168,18 @@ final class FeedCursor {
     return readTo < changedTo ? readTo : Math.max(readTo, group.watermark());
   }
 
-  /** The group will deliver no further entry up to this offset. */
+  /**
+   * Returns the offset up to which this cursor will deliver no further entry. The reader can
+   * deliver the entries of its other cursors up to this offset.
+   */
   long bound() {
     return hasEntry() ? buffer.getFirst().offset() - 1 : completeTo();
   }
 
-  /** An upper bound of the committed entries that are still to be delivered; 0 if there is none. */
+  /**
+   * Returns an upper bound for the offsets of the committed entries that this cursor still has to
+   * deliver, or 0 if the cursor knows of no such entries.
+   */
   long pendingTo() {
     return hasEntry() || isBehind() ? fetchableTo() : 0;
   }
@@ -159,7 +205,11 @@ final class FeedCursor {
     readers.budget.add(bytes);
   }
 
-  /** Keeps the offset of the next entry, so that the merge knows when it is due. */
+  /**
+   * Drops the buffered entries to free memory. They are fetched again later. The cursor keeps its
+   * position just before the next entry, so that the reader's merge still knows when that entry is
+   * due.
+   */
   void dropBuffer() {
     pageBytes = FIRST_PAGE_BYTES;
     if (hasEntry()) {
@@ -172,8 +222,12 @@ final class FeedCursor {
   }
 
   /**
-   * @param isNext whether no other cursor has a lower bound. A large or dropped entry is not read
-   *     ahead
+   * Queues a fetch if the buffer is running low, the feed may have unread entries, and no fetch is
+   * pending.
+   *
+   * @param isNext true if no other cursor of the reader has a lower {@link #bound}, so that the
+   *     merge is waiting for this cursor. An entry that is large or was dropped from the buffer is
+   *     fetched only in that case, and is not read ahead
    */
   void refill(boolean isNext) {
     var isLarge = nextBytes > FeedPage.MAX_BYTES;
@@ -185,19 +239,29 @@ final class FeedCursor {
     }
   }
 
-  /** Fetches while the consumer works, unless the page would displace those of other readers. */
+  /**
+   * Fetches the next page while the consumer is still working. If memory is short, nothing is
+   * fetched, because the page would displace the pages of other readers.
+   */
   void readAhead() {
     if (readers.budget.isAmple()) {
       refill(/* isNext= */ false);
     }
   }
 
-  /** If only empty cursors fetched, the merge would wait for a round trip to each group in turn. */
+  /**
+   * Returns true if the buffer should be refilled: it is empty, or part of the last page has been
+   * delivered and there is enough memory. If cursors fetched only when they were empty, the merge
+   * would wait for a round trip to each group in turn.
+   */
   private boolean isLow() {
     return !hasEntry() || buffer.size() < lastPageEntries && readers.budget.isAmple();
   }
 
-  /** Whether it is empty, and its fetch waits for those of other readers. */
+  /**
+   * Returns true if the buffer is empty and the cursor's fetch is still queued behind the fetches
+   * of other readers.
+   */
   boolean awaitsTurn() {
     return isQueued && !hasEntry();
   }
@@ -229,7 +293,8 @@ final class FeedCursor {
         new Fetch(
             group.slice,
             feed,
-            // A feed of one id is read by its numbers, and not by its offsets.
+            // The feed of a single persistence id is read by sequence number and not by offset, so
+            // continue after the last buffered number.
             hasEntry() ? numbers.after(buffer.getLast().number()) : numbers,
             lastDelivered,
             readTo,
@@ -242,7 +307,9 @@ final class FeedCursor {
         (page, failure) -> {
           isFetching = false;
           if (failure == null && readTo < request.after()) {
-            reader.advance(); // The entries before this page were dropped meanwhile.
+            // Discard the page, because the buffered entries before it were dropped while the fetch
+            // was in flight.
+            reader.advance();
           } else if (failure == null) {
             received(page);
           } else {
@@ -280,14 +347,16 @@ final class FeedCursor {
   }
 
   /**
-   * Describes the feed for a watch that waits for the writes above an offset.
+   * Returns the subscription to this cursor's feed for a watch that waits for writes above the
+   * offset {@code after}.
    *
-   * <p>The page begins at that offset, and not at {@link #readTo}, because the cursor's own fetch
-   * of the earlier entries may still be under way. The group checks that the offset belongs to its
-   * history, which proves the same for all entries before it.
+   * <p>The requested page starts at that offset and not at {@link #readTo}, because the cursor's
+   * own fetch of the earlier entries may still be in flight. The group checks that the offset
+   * belongs to its history, which proves the same for all entries before the offset.
    */
   FeedSubscription subscriptionAfter(long after) {
-    // The last page of a reply may begin just below this size, so a reply has up to twice as much.
+    // Request half of the allowed size. The last page of a reply may start when the reply is just
+    // below this size, so a reply can be up to twice as large.
     var maxBytes = readers.budget.maxPageBytes() / 2;
     var fetch =
         new Fetch(
@@ -300,13 +369,17 @@ final class FeedCursor {
             maxBytes,
             reader.isForProjection(),
             reader.removedTo(feed));
-    // A feed of one id is read by its sequence numbers, which may advance while the watch waits.
+    // Request no page for the feed of a single persistence id. That feed is read by sequence
+    // number, and the cursor's numbers may advance while the watch is waiting.
     var wantsPage = feed.kind() != Feed.Kind.EVENTS_BY_ID && isLikelyToUsePage();
     return new FeedSubscription(
         topic(), feed.minSlice(), feed.maxSlice(), Optional.of(fetch).filter(unused -> wantsPage));
   }
 
-  /** A cursor that is catching up, or whose consumer has stalled, would discard the page. */
+  /**
+   * Returns true if the cursor is likely to use a page that arrives with the reply to a watch. A
+   * cursor that is still catching up, or whose consumer has stalled, would discard the page.
+   */
   private boolean isLikelyToUsePage() {
     return hasReceivedPage
         && (keepsUp || !isBehind())
@@ -315,19 +388,22 @@ final class FeedCursor {
   }
 
   /**
-   * Takes a page from the reply to a watch, if the cursor's next fetch would return the same
-   * entries. Otherwise the cursor stays behind, and fetches. Call {@link #changedUpTo} first.
+   * Adds a page from the reply to a watch to the buffer, if the cursor's next fetch would return
+   * the same entries. Otherwise the page is ignored, and the cursor fetches the entries itself.
+   * Call {@link #changedUpTo} before this method.
    *
-   * @param after the offset after which the page begins
-   * @return whether it has taken the page. The caller must then advance the reader
+   * @param after the offset after which the page starts
+   * @return true if the page was added to the buffer. The caller must then advance the reader
    */
   boolean offer(FeedPage page, long after) {
     var first = page.entries().isEmpty() ? page.readTo() : page.entries().get(0).offset();
     var skipsNothing = after <= readTo;
     var repeatsNothing = first > readTo && !isFetching;
-    // A deposed writer may lack a deletion that this cursor must see.
+    // Reject a page from an outdated writer, because a deposed writer may be missing a deletion
+    // that this cursor must see.
     var isRecent = page.end() >= changedTo;
-    // The group has only checked the history up to the start of the page.
+    // The group has checked its history only up to the start of the page, so the cursor must not
+    // have delivered a later offset.
     var isSameHistory = lastDelivered <= after;
     var isUsable =
         skipsNothing && repeatsNothing && isRecent && isSameHistory && !reader.hasEnded();

@@ -6,24 +6,37 @@ import io.pekkoraft.internal.store.SequenceRange;
 import java.util.List;
 
 /**
- * What a {@link FeedReader} reads.
+ * Describes what a {@link FeedReader} reads: which feeds, from which offset, and whether the reader
+ * stops at the current end of the store. A feed is an ordered sequence of entries, such as all
+ * events with one tag, and an offset is a position in the order of all writes to the event store.
  *
- * @param feeds at least one. They have the same kind and slices, and different names, so no entry
- *     is in two of them. The reader merges them by offset
- * @param after it begins above this offset
- * @param seen it fails unless this offset is imported, or belongs to the history of the store
- * @param isLive whether it waits for further entries, and outlasts outages
+ * @param feeds the feeds to read, at least one. All feeds must have the same kind and the same
+ *     slices but different names, so that no entry is in two feeds. The reader merges the feeds by
+ *     offset
+ * @param numbers the sequence numbers to read. Used only for the feed of a single persistence id
+ * @param after the offset after which the reader starts (exclusive)
+ * @param seen an offset that the consumer has received earlier, or 0. The reader fails unless this
+ *     offset was imported from another journal or belongs to the history of this store. A restore
+ *     from a backup, for example, can remove an offset from the history
+ * @param isLive true if the reader waits for new entries and keeps retrying during outages, or
+ *     false if the reader completes after the entries that already exist
  */
 public record FeedQuery(
     List<Feed> feeds, SequenceRange numbers, long after, long seen, boolean isLive) {
-  /** Each feed costs a cursor in each group, and a projection records each as a source. */
+  /**
+   * The maximum number of feeds in one query. The number is limited because each feed needs a
+   * cursor in each event group, and a projection records each feed as one of its sources.
+   */
   public static final int MAX_FEEDS = 64;
 
   public FeedQuery(Feed feed, SequenceRange numbers, long after, long seen, boolean isLive) {
     this(List.of(feed), numbers, after, seen, isLive);
   }
 
-  /** Continues after an offset that a query has delivered, or begins at 0. */
+  /**
+   * Returns a query that continues after an offset that an earlier query has delivered. If {@code
+   * offset} is 0, the query starts at the beginning.
+   */
   public static FeedQuery resuming(List<Feed> feeds, long offset, boolean isLive) {
     return new FeedQuery(feeds, SequenceRange.ALL, offset, Offsets.ofWhole(offset), isLive);
   }
@@ -32,7 +45,10 @@ public record FeedQuery(
     return resuming(List.of(feed), offset, isLive);
   }
 
-  /** One of the feeds, for the kind and the slices that they all have. */
+  /**
+   * Returns the first feed. Callers use it to find the kind and the slices, which are the same for
+   * all feeds of the query.
+   */
   public Feed firstFeed() {
     return feeds.get(0);
   }

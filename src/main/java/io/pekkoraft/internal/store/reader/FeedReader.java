@@ -27,17 +27,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the feeds of a query by offset, with a {@link FeedCursor} for each feed in each group. An
- * entry is delivered once no cursor can have an earlier one. While the consumer works on a chunk,
- * the reader fetches at most one further page for each cursor. The public methods are thread-safe.
+ * Runs one query against the event store, and delivers the query's entries in offset order, in
+ * chunks. {@link NodeReaders} creates the readers of a node.
+ *
+ * <p>A feed is an ordered sequence of entries, such as all events with one tag. Its entries are
+ * spread over several event groups (the Raft groups that each store a share of the entities), and
+ * the groups commit independently. The reader therefore keeps a {@link FeedCursor} for each feed in
+ * each group, and delivers an entry only when no cursor can still produce an earlier entry. For
+ * this it uses each group's <em>watermark</em>, an offset at or below which the group will commit
+ * no further write. For example, if group A has an entry at offset 100 and the watermark of group B
+ * is 90, the reader asks B to raise its watermark before it delivers the entry.
+ *
+ * <p>A <em>live</em> query keeps waiting for new entries, whereas a <em>current</em> query
+ * completes after the entries that existed when it started. While the consumer processes a chunk,
+ * the reader fetches at most one more page for each cursor.
+ *
+ * <p>The public methods are thread-safe. The other methods run as tasks of the {@link ReaderHost}.
  */
 public final class FeedReader {
 
   private static final long CAUGHT_UP = Long.MAX_VALUE;
 
   /**
-   * If the first cursor has an entry, no group can deliver an earlier one. If it has none, the
-   * merge waits for it. Of equal bounds, that of an entry is first: offsets are unique.
+   * Orders cursors by their bound, the offset up to which a cursor has nothing more to deliver. If
+   * the first cursor in this order has a buffered entry, no group can deliver an earlier entry. If
+   * the first cursor has no entry, the merge waits for that cursor. Among cursors with equal
+   * bounds, a cursor with an entry comes first, which is safe because offsets are unique.
    */
   private static final Comparator<FeedCursor> NEXT_FIRST =
       Comparator.comparingLong(FeedCursor::bound).thenComparing(cursor -> !cursor.hasEntry());
@@ -50,46 +65,75 @@ public final class FeedReader {
 
   private final List<FeedCursor> cursors = new ArrayList<>();
 
-  /** The requests that must be answered before the first entry. */
+  /**
+   * The number of pending requests that must be answered before the reader delivers its first
+   * entry. These requests validate the starting offset and determine the end of a current query.
+   */
   private int checks;
 
   /**
-   * The last offset to deliver. For a current query it is the highest last offset of its groups,
-   * and is final when no check is left.
+   * The last offset to deliver, or {@code Long.MAX_VALUE} for a live query. For a current query,
+   * this is the highest last offset of the query's groups, extended by {@link #alignEnd} if
+   * necessary. The value is final once {@link #checks} is 0.
    */
   private long end;
 
-  /** The end about which the groups were last asked. */
+  /**
+   * The value of {@link #end} about which {@link #alignEnd} last asked the groups, or 0 if the
+   * groups must be asked (again).
+   */
   private long alignedEnd;
 
-  /** The open call of {@link #next}; null while the consumer works on a chunk. */
+  /**
+   * The result of the pending call to {@link #next}, or null while the consumer processes a chunk.
+   */
   private @Nullable CompletableFuture<List<Entry>> demand;
 
-  /** The cursor that held up the merge when it last stopped. */
+  /** The cursor for which the merge was waiting when it last ran out of deliverable entries. */
   private @Nullable FeedCursor awaited;
 
   private boolean hasEnded;
   private @Nullable Throwable failure;
   private volatile long behindSinceMillis = CAUGHT_UP;
 
-  /** See {@link NodeReaders#openForProjection}; empty for an ordinary query. */
+  /**
+   * The callback for a gap, which occurs when deleted events were removed from the store before a
+   * projection read them. Empty if this reader does not belong to a projection. See {@link
+   * NodeReaders#openForProjection}.
+   */
   private final Optional<Supplier<CompletionStage<?>>> onGap;
 
-  /** See {@link NodeReaders#openForProjection}. */
+  /**
+   * For each feed, the offset up to which a projection ignores entities that were removed as a
+   * whole. See {@link NodeReaders#openForProjection}.
+   */
   private final Map<Feed, Long> removedTo;
 
-  /** The calls of {@link #onGap} that have not completed. */
+  /**
+   * The number of calls to {@link #onGap} whose stages have not completed. The reader delivers no
+   * entries while this number is positive.
+   */
   private int openGaps;
 
   private Optional<ReadPacing> pacing = Optional.empty();
 
-  /** A paused reader needs no watch, and stops when it has delivered up to {@link #dueTo}. */
+  /**
+   * True during a pause that the consumer has requested through {@link ReadPacing}. A paused reader
+   * does not need to be notified of new writes, and stops delivering once it has reached {@link
+   * #dueTo}.
+   */
   private boolean isPaused;
 
-  /** The last offset of the writes that precede the pause. */
+  /**
+   * The last offset of the writes that were reported for the current pause. The reader delivers the
+   * entries up to this offset even while it is paused.
+   */
   private long dueTo;
 
-  /** The groups whose writes count in {@link #dueTo}. */
+  /**
+   * The groups whose last offset has already been included in {@link #dueTo} during the current
+   * pause.
+   */
   private final Set<GroupWatch> reportedGroups = new LinkedHashSet<>();
 
   FeedReader(
@@ -112,9 +156,13 @@ public final class FeedReader {
   }
 
   /**
-   * Returns the next entries; none at the end. Call it again only after it has completed. It fails
-   * with a {@link io.pekkoraft.internal.store.SequenceConflict} if the reader has seen an offset of
-   * another history. Callbacks must not block.
+   * Returns the next chunk of entries, or an empty list if the query has completed. Do not call
+   * this method again until the previous result has completed. Callbacks on the result must not
+   * block.
+   *
+   * <p>The result fails with a {@link io.pekkoraft.internal.store.SequenceConflict} if the reader
+   * has seen an offset that does not belong to the history of this store, for example after a
+   * restore from a backup.
    */
   public CompletionStage<List<Entry>> next() {
     var entries = new CompletableFuture<List<Entry>>();
@@ -126,7 +174,10 @@ public final class FeedReader {
     return entries;
   }
 
-  /** Lets the consumer of a live reader ask for pauses. */
+  /**
+   * Registers the callback through which the consumer of a live query can pause this reader, in
+   * order to receive new entries in batches.
+   */
   public void paceBy(ReadPacing consumer) {
     readers.host.execute(() -> pacing = Optional.of(consumer));
   }
@@ -135,7 +186,10 @@ public final class FeedReader {
     readers.host.execute(() -> finish(null));
   }
 
-  /** The age of the entries that the consumer works on or waits for; zero if it has all. */
+  /**
+   * Returns how far the consumer is behind: the age of the entries that it is processing or waiting
+   * for. The result is zero if the consumer has caught up.
+   */
   public Duration lag() {
     return Duration.ofMillis(Math.max(0, readers.host.currentTimeMillis() - behindSinceMillis));
   }
@@ -173,7 +227,7 @@ public final class FeedReader {
                 }));
   }
 
-  /** Begins to read. */
+  /** Starts reading from the given groups, which store the slices of the query's feeds. */
   void join(List<GroupWatch> ofFeed) {
     groups = ofFeed;
     for (var group : groups) {
@@ -193,7 +247,8 @@ public final class FeedReader {
             });
       }
     }
-    // An empty fetch, which only asks the group of that offset whether it is of this history.
+    // Validate the offset that the consumer has seen. The fetch covers an empty range, so it only
+    // asks the group that assigned the offset whether the offset belongs to its history.
     var seen = query.seen();
     if (!Offsets.isImported(seen)) {
       check(
@@ -204,7 +259,9 @@ public final class FeedReader {
   }
 
   /**
-   * The end comes from one group. If it divides an atomic write of another, it moves behind that.
+   * Moves the end of a current query so that it does not split an atomic write. The end is the last
+   * offset of one group, and may fall between two events that another group has written atomically.
+   * In that case, the end moves past that write.
    */
   private void alignEnd() {
     var asked = end;
@@ -215,7 +272,7 @@ public final class FeedReader {
             new Watch(group.slice, group.lastOffset(), asked, true),
             progress -> {
               if (progress.watermark() < asked) {
-                // The writer has not held the watch long enough: ask again.
+                // The group's writer replied before its watermark reached the end, so ask again.
                 alignedEnd = 0;
               }
               end = Math.max(end, progress.boundary());
@@ -246,8 +303,10 @@ public final class FeedReader {
   }
 
   /**
-   * For news of a group. They come with each write and to all readers of its topic, so they must
-   * cost nothing for a reader that is stalled, or that its fetch will advance anyway.
+   * Notifies this reader that a group has reported new writes or a new watermark. Every write
+   * causes such a notification for all readers of the affected feeds, so this method does nothing
+   * if the consumer is not waiting for entries, or if a queued fetch will advance the reader
+   * anyway.
    */
   void wake() {
     if (demand != null && (awaited == null || !awaited.awaitsTurn())) {
@@ -261,7 +320,8 @@ public final class FeedReader {
       if (chunk.isEmpty()) {
         requestMore();
       } else {
-        var written = chunk.get(0).timestamp(); // An id has none.
+        // An entry that only lists a persistence id has no timestamp.
+        var written = chunk.get(0).timestamp();
         behindSinceMillis = written > 0 ? written : readers.host.currentTimeMillis();
         cursors.forEach(FeedCursor::readAhead);
         reply(chunk);
@@ -283,10 +343,11 @@ public final class FeedReader {
   }
 
   /**
-   * Begins a pause after a group has reported new writes, if the consumer wants one.
+   * Starts a pause after a group has reported new writes, if the consumer requests a pause.
    *
-   * <p>The first report of each group has the writes of the previous pause. So its entries are
-   * delivered even if another group's report has already begun the next pause.
+   * <p>The first report from each group after a pause covers the writes that were made during that
+   * pause. The entries of that report are therefore delivered even if a report from another group
+   * has already started the next pause.
    */
   void pauseAfterReportOf(GroupWatch group) {
     if (pacing.isPresent() && !isPaused && !hasEnded) {
@@ -329,7 +390,11 @@ public final class FeedReader {
     return Collections.min(cursors, NEXT_FIRST);
   }
 
-  /** Asks for entries and for watermarks at the same time, which saves a round trip. */
+  /**
+   * Requests what the merge needs in order to continue, or completes a current query that has no
+   * entries left. Entries and higher watermarks are requested at the same time, which saves a round
+   * trip.
+   */
   private void requestMore() {
     var next = nextCursor();
     awaited = next;
@@ -344,7 +409,8 @@ public final class FeedReader {
     behindSinceMillis = Math.min(behindSinceMillis, readers.host.currentTimeMillis());
     for (var cursor : cursors) {
       cursor.refill(cursor == next);
-      // Only for entries that exist, because raising a watermark may cost the group a write.
+      // Raise the watermark only as far as the pending entries require, because raising it may cost
+      // the group a write.
       if (cursor.group.watermark() < pendingTo) {
         cursor.group.raiseWatermark(pendingTo, this);
       }
@@ -357,7 +423,11 @@ public final class FeedReader {
     LocalAsk.completing(waiting).accept(entries, failure);
   }
 
-  /** A live reader outlasts any outage: a projection that restarts may apply an event twice. */
+  /**
+   * Handles a failed request. A live reader keeps retrying during an outage of any length, because
+   * failing would restart its projection, and a restarted projection may apply an event twice. In
+   * all other cases, the reader fails.
+   */
   void failed(Throwable cause) {
     if (query.isLive() && isOutage(cause)) {
       advance();
@@ -366,7 +436,10 @@ public final class FeedReader {
     }
   }
 
-  /** Whether a request has failed for a reason that passes by itself. */
+  /**
+   * Returns true if a request failed for a transient reason: a missing leader, an overload, or an
+   * unknown outcome.
+   */
   public static boolean isOutage(Throwable cause) {
     return cause instanceof NotLeader
         || cause instanceof Overloaded

@@ -3,7 +3,12 @@ package io.pekkoraft.internal.store.reader;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Limits the fetches that are under way, and so their memory and their share of the store. */
+/**
+ * Limits the number of concurrent fetches, which are the requests with which a {@link FeedCursor}
+ * reads a page of entries from the event store. Cursors wait for their turn in the order of their
+ * arrival. The limit bounds both the memory for the responses and the load that queries put on the
+ * store.
+ */
 final class FetchQueue {
   private final Set<FeedCursor> waiting = new LinkedHashSet<>();
   private int free;

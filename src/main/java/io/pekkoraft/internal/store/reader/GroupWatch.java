@@ -11,26 +11,45 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node knows of one group. While it has live readers, one watch waits at the writer for the
- * next write, so an idle reader causes no request. For a feed that has not changed, the reply only
- * moves the watermark up to which the feed is complete.
+ * Tracks the progress of one event group (a Raft group that stores a share of the entities) for all
+ * readers on this node, and notifies the readers of new writes.
  *
- * <p>The watch names the feeds of the live cursors as <em>subscriptions</em>. The writer then
- * answers only after a write to one of them, and adds the new entries to its reply. So an event
- * costs one request, and only on the nodes that read it.
+ * <p>If each live query polled the group, even idle queries would cause load. Instead, while the
+ * node has live readers, this class keeps a <em>watch</em> pending: a long-poll request that the
+ * group's writer (the actor on the leader's node that handles the group's requests) holds until the
+ * next write. For a feed that has not changed, the response only advances the group's
+ * <em>watermark</em>, the offset at or below which the group will commit no further write. A feed
+ * is the sequence of entries that a query reads, such as all events with one tag.
  *
- * <p>A node may have too many live cursors to name them in each request. Its watch is then answered
- * after any write, with the topics of that write, and the other cursors of these topics fetch.
+ * <p>The watch lists the feeds of the live cursors as <em>subscriptions</em>. The writer then
+ * responds only after a write to one of these feeds, and includes the new entries in its response.
+ * An event therefore costs one request, and only on the nodes that read the event.
+ *
+ * <p>A node may have too many live cursors to list them all in each request. The writer then
+ * responds after any write, and reports the <em>topics</em> of the write (hashes of its tags,
+ * entity types and persistence ids). Cursors that have one of these topics but no subscription
+ * fetch the new entries themselves.
  */
 final class GroupWatch {
 
-  /** After writes that concern no reader, so that a busy group does not answer for each batch. */
+  /**
+   * The delay before the next watch after a failure, or after several writes that concern no reader
+   * on this node. The delay keeps a busy group from sending a response for every batch that it
+   * writes.
+   */
   private static final Duration PAUSE = Duration.ofMillis(10);
 
-  /** A pause delays the next event, so a single snapshot or other write must not cause one. */
+  /**
+   * The number of consecutive responses that must concern no reader before the next watch is
+   * delayed by {@link #PAUSE}. The delay also postpones the next event, so a single unrelated
+   * write, such as a snapshot, must not cause it.
+   */
   private static final int UNRELATED_BEFORE_PAUSE = 4;
 
-  /** Bounds the size of a watch, which is sent again after each reply. */
+  /**
+   * The maximum number of subscriptions in one watch. This bounds the size of the request, which is
+   * sent again after each response.
+   */
   static final int MAX_SUBSCRIPTIONS = 64;
 
   final int slice;
@@ -40,32 +59,46 @@ final class GroupWatch {
   private final Map<Integer, Set<FeedCursor>> byTopic = new LinkedHashMap<>();
   private final Set<FeedReader> awaitingWatermark = new LinkedHashSet<>();
 
-  /** The oldest first, so that short queries do not take the subscriptions of projections. */
+  /**
+   * The cursors of live queries, oldest first. The oldest cursors are subscribed first, so that
+   * short-lived queries do not take the subscriptions away from long-running projections.
+   */
   private final Set<FeedCursor> liveCursors = new LinkedHashSet<>();
 
-  /** How many answers in a row have concerned no reader. */
+  /** The number of consecutive responses that have concerned no reader. */
   private long unrelated;
 
   /**
-   * The topics of the writes up to this offset are known, so the next watch asks for later ones.
+   * The offset of the group's last write that has been reported to this node. The topics of the
+   * writes up to this offset are known, so the next watch asks only about later writes.
    */
   private long lastOffset;
 
   private long watermark;
 
-  /** The highest that any reader has asked for. One request at a time serves them all. */
+  /**
+   * The highest watermark that any reader has requested. A single request at a time raises the
+   * watermark on behalf of all readers.
+   */
   private long wantedWatermark;
 
-  /** Also true during the pause between two watches, so that a new reader starts no second one. */
+  /**
+   * True while a watch for the next write is pending. The flag is also true during the delay
+   * between two watches, so that a new reader does not start a second watch.
+   */
   private boolean isAwaitingWrite;
 
   /**
-   * The unanswered watch that has subscriptions. There is at most one, which bounds the memory for
-   * the pages in replies.
+   * The pending watch that has subscriptions, or null if there is no such watch. At most one watch
+   * with subscriptions is pending at a time, which bounds the memory for the pages of entries in
+   * the responses.
    */
   private @Nullable Watch subscribing;
 
-  /** True if {@link #subscribing} would not report the writes for a newer cursor. */
+  /**
+   * True if a live cursor was added after {@link #subscribing} was sent, and that watch would not
+   * report the writes to the new cursor's feed.
+   */
   private boolean isSuperseded;
 
   private boolean isRaising;
@@ -76,7 +109,10 @@ final class GroupWatch {
     this.slice = slice;
   }
 
-  /** The cursors know of all writes up to this offset. */
+  /**
+   * Returns the group's watermark. The group will commit no further write at or below this offset,
+   * and the cursors have been notified of all writes up to it.
+   */
   long watermark() {
     return watermark;
   }
@@ -99,7 +135,10 @@ final class GroupWatch {
     }
   }
 
-  /** Called when a reader's pause has ended. No watch is sent while all live readers pause. */
+  /**
+   * Sends a watch unless one is already pending. Called when a reader resumes after a pause,
+   * because no watch is sent while all live readers are paused.
+   */
   void resume() {
     if (!isAwaitingWrite) {
       awaitWrite();
@@ -107,8 +146,9 @@ final class GroupWatch {
   }
 
   /**
-   * Offers a pause to all live readers, including those whose feeds are quiet. A watch names all of
-   * them, so a pause saves requests only if all take part.
+   * Gives every live reader the opportunity to pause (see {@link ReadPacing}), including the
+   * readers whose feeds have not changed. One watch serves all live readers, so pausing saves
+   * requests only if all of them pause.
    */
   private void offerPause() {
     List.copyOf(liveCursors).forEach(cursor -> cursor.reader.pauseAfterReportOf(this));
@@ -124,8 +164,12 @@ final class GroupWatch {
   }
 
   /**
-   * A request can't be canceled. So until a superseded watch is answered, the watches that replace
-   * it have no subscriptions, and wait for any write.
+   * Sends a watch for the next write, unless there is no live reader or all live readers are
+   * paused.
+   *
+   * <p>A request cannot be canceled, and only one watch with subscriptions may be pending. Until a
+   * superseded watch has been answered, the watches that replace it therefore have no subscriptions
+   * and wait for any write.
    */
   private void awaitWrite() {
     isAwaitingWrite = !liveCursors.stream().allMatch(cursor -> cursor.reader.isPaused());
@@ -158,7 +202,9 @@ final class GroupWatch {
       isSuperseded = false;
     }
     if (hasSuccessor) {
-      return; // The watches that have replaced this one report all writes, and any outage.
+      // Ignore the response, because the watches that have replaced this watch report all writes
+      // and any outage.
+      return;
     }
     if (failure != null) {
       failed(failure);
@@ -178,7 +224,11 @@ final class GroupWatch {
     readers.host.schedule(PAUSE, this::awaitWrite);
   }
 
-  /** Wakes the reader after the next answer, which may still be below {@code offset}. */
+  /**
+   * Asks the group to raise its watermark to at least {@code offset}. The reader is woken after the
+   * next response from the group, even if the watermark is still below {@code offset} at that
+   * point.
+   */
   void raiseWatermark(long offset, FeedReader reader) {
     awaitingWatermark.add(reader);
     wantedWatermark = Math.max(wantedWatermark, offset);
@@ -198,22 +248,27 @@ final class GroupWatch {
   }
 
   /**
-   * Takes the answer to a watch after an earlier value of {@link #lastOffset}. Answers may come in
-   * any order, and from deposed writers.
+   * Processes the response to a watch without subscriptions. The watch must have asked about the
+   * writes after the current or an earlier value of {@link #lastOffset}. Responses may arrive in
+   * any order, and may come from a writer that has already been replaced.
    */
   void learn(GroupProgress progress) {
     learn(progress, List.of(), 0);
   }
 
   /**
-   * @param subscribers the cursors of the watch's subscriptions, in their order
-   * @param after the offset after which the pages begin
-   * @return whether the answer concerns a reader
+   * Processes the response to a watch: updates the last offset and the watermark, passes the
+   * included pages to their cursors, and wakes the affected readers.
+   *
+   * @param subscribers the cursors for which the watch had subscriptions, in the order of the
+   *     subscriptions
+   * @param after the offset after which the included pages start
+   * @return true if the response concerned at least one reader
    */
   private boolean learn(GroupProgress progress, List<FeedCursor> subscribers, long after) {
     var updates = progress.updates();
     var changed = new LinkedHashSet<FeedCursor>();
-    // Without topics, any feed may have changed.
+    // If the response does not list the topics, assume that any feed may have changed.
     for (var topic : progress.topics().orElseGet(() -> List.copyOf(byTopic.keySet()))) {
       changed.addAll(byTopic.getOrDefault(topic, Set.of()));
     }
@@ -224,15 +279,18 @@ final class GroupWatch {
     }
     var woken = new LinkedHashSet<>(awaitingWatermark);
     awaitingWatermark.clear();
-    // The cursors learn of their changes before the watermark moves.
+    // Notify the cursors before the watermark advances. Otherwise a cursor would skip to the new
+    // watermark and miss the new entries.
     for (var cursor : changed) {
       cursor.changedUpTo(progress.lastOffset());
       woken.add(cursor.reader);
     }
-    // The promise of a deposed writer holds too, so neither number ever has to fall.
+    // Neither value ever has to decrease, because what a replaced writer has reported remains
+    // valid.
     lastOffset = Math.max(lastOffset, progress.lastOffset());
     watermark = Math.max(watermark, progress.watermark());
-    // All pages are taken first. A reader with several feeds would otherwise fetch the later ones.
+    // Hand over all pages before advancing any reader. Otherwise a reader with several feeds would
+    // fetch entries that a later page of this response already contains.
     var refilled = new LinkedHashSet<FeedReader>();
     for (var i = 0; i < updates.size(); i++) {
       var cursor = subscribers.get(i);
@@ -242,7 +300,9 @@ final class GroupWatch {
     }
     for (var reader : woken) {
       if (refilled.contains(reader)) {
-        reader.advance(); // Also without demand, because it enforces the budget.
+        // Advance the reader even if its consumer is not waiting, because advancing also enforces
+        // the memory budget.
+        reader.advance();
       } else {
         reader.wake();
       }
@@ -250,7 +310,10 @@ final class GroupWatch {
     return !woken.isEmpty();
   }
 
-  /** Reports a failed request to all readers, so that those in a queue do not time out in turn. */
+  /**
+   * Reports a failed request to all readers of this group, so that readers with a queued fetch do
+   * not each have to wait for their own timeout.
+   */
   void failed(Throwable failure) {
     byTopic.values().stream()
         .flatMap(Set::stream)

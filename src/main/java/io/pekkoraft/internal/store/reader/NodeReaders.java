@@ -21,11 +21,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The readers of one node. The public methods are thread-safe. */
+/**
+ * Opens the {@link FeedReader}s that run the event store queries of one node, and holds what these
+ * readers share: one {@link GroupWatch} for each event group, and one {@link ReadBudget} for their
+ * memory. Because of this sharing, an idle query causes no requests of its own, and the memory for
+ * fetched entries stays bounded.
+ *
+ * <p>All work runs as tasks of one {@link ReaderHost}, one task at a time, so the readers need no
+ * locks. The public methods are thread-safe.
+ */
 public final class NodeReaders {
   private static final Logger LOG = LoggerFactory.getLogger(NodeReaders.class);
 
-  /** The groups divide them, so that one without a quorum can't hold them all. */
+  /**
+   * The number of concurrent fetches that is divided among the event groups, although each group is
+   * allowed at least {@link #MIN_FETCHES_PER_GROUP}. Each group has its own share so that a group
+   * without a quorum cannot block the fetches from the other groups.
+   */
   private static final int MAX_FETCHES = 16;
 
   static final int MIN_FETCHES_PER_GROUP = 4;
@@ -33,7 +45,11 @@ public final class NodeReaders {
   final ReaderHost host;
   final ReadBudget budget;
 
-  /** For entries above {@link io.pekkoraft.internal.store.FeedPage#MAX_BYTES}. */
+  /**
+   * The queue for fetches of entries that are larger than {@link
+   * io.pekkoraft.internal.store.FeedPage#MAX_BYTES}. Only one such fetch runs at a time on the
+   * node.
+   */
   FetchQueue largeFetches;
 
   private final EventClient client;
@@ -43,12 +59,15 @@ public final class NodeReaders {
 
   private final GroupLayout layout;
 
-  /** By their numbers. */
+  /** The watch of each event group, indexed by group number. {@link #failAll} replaces the list. */
   private List<GroupWatch> groups;
 
   /**
-   * @param timeout for each request
-   * @param maxBytes of the pages that all readers together have requested or read ahead
+   * Creates the readers' shared state for a node.
+   *
+   * @param timeout the timeout of each request to the event store
+   * @param maxBytes the memory limit, for all readers together, for the pages of entries that have
+   *     been requested or read ahead
    */
   public NodeReaders(EventClient client, ReaderHost host, Duration timeout, long maxBytes) {
     this.client = client;
@@ -61,7 +80,8 @@ public final class NodeReaders {
 
   private void watchGroups() {
     var fetches = Math.max(MIN_FETCHES_PER_GROUP, MAX_FETCHES / layout.count());
-    budget.divideAmong(layout.count() * (fetches + 1)); // The reply to a watch counts as a page.
+    // Add one per group, because the response to a watch counts as a page.
+    budget.divideAmong(layout.count() * (fetches + 1));
     largeFetches = new FetchQueue(1);
     groups =
         layout.numbers().stream()
@@ -69,26 +89,33 @@ public final class NodeReaders {
             .toList();
   }
 
-  /** The caller must close the reader. */
+  /** Opens a reader that is listed in the node's status. The caller must close the reader. */
   public FeedReader open(FeedQuery query) {
     return open(query, /* isListed= */ true);
   }
 
   /**
-   * @param isListed false for an operator's search. The status would show the age of its events as
-   *     a lag
+   * Opens a reader. The caller must close the reader.
+   *
+   * @param isListed true if the reader appears in {@link #running}, and therefore in the node's
+   *     status. Pass false for an operator's search, because the status would report the age of the
+   *     events being searched as lag
    */
   public FeedReader open(FeedQuery query, boolean isListed) {
     return start(new FeedReader(this, query, isListed, Map.of(), Optional.empty()));
   }
 
   /**
-   * Opens a reader that also gets the deleted events which are held back.
+   * Opens a reader for a projection. Unlike an ordinary reader, it also delivers deleted events
+   * that the store has retained because a projection has not processed them yet.
    *
-   * @param removedTo see {@link io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}; 0 for a
-   *     feed that it lacks
-   * @param onGap is called when events that the reader has yet to read were swept. No further entry
-   *     is delivered until its stage completes, and its failure fails the reader. It must not block
+   * @param removedTo for each feed, the offset up to which the projection ignores entities that
+   *     were removed as a whole (see {@link
+   *     io.pekkoraft.internal.store.EventRequest.Fetch#removedTo}). The offset is 0 for a feed that
+   *     is not in the map
+   * @param onGap called when the reader finds a gap, which means that deleted events were removed
+   *     from the store before the reader read them. The reader delivers no further entry until the
+   *     returned stage completes, and fails if the stage fails. The callback must not block
    */
   public FeedReader openForProjection(
       FeedQuery query,
@@ -109,12 +136,19 @@ public final class NodeReaders {
     return reader;
   }
 
-  /** The listed readers that have not ended, in any order. */
+  /**
+   * Returns the listed readers that have not completed, failed or been closed, in no particular
+   * order.
+   */
   public List<FeedReader> running() {
     return open.stream().filter(reader -> reader.isListed).toList();
   }
 
-  /** An offset that separates the writes acknowledged before the call from those begun after it. */
+  /**
+   * Returns an offset that separates earlier from later writes. Writes that were acknowledged
+   * before this call have offsets at or below the result, and writes that start after the result is
+   * available have higher offsets.
+   */
   public CompletionStage<Long> currentOffset() {
     return highest(
             slice -> client.ask(Watch.end(slice), timeout).thenApply(GroupProgress::lastOffset))
@@ -148,7 +182,11 @@ public final class NodeReaders {
         .toList();
   }
 
-  /** Only for a reader that has not ended. */
+  /**
+   * Returns the size limit, in bytes, of a chunk that a reader delivers to its consumer. Only an
+   * open reader may call this method, because the calculation divides by the number of open
+   * readers.
+   */
   long chunkBytes() {
     return budget.chunkBytes(open.size());
   }
@@ -157,7 +195,10 @@ public final class NodeReaders {
     open.remove(reader);
   }
 
-  /** The callback runs as a task. It is dropped after {@link #failAll}. */
+  /**
+   * Sends a request to the event store, and runs the callback as a task of the host. The callback
+   * is not run if {@link #failAll} was called in the meantime.
+   */
   <R> void ask(EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var watched = groups;
     client
@@ -176,8 +217,9 @@ public final class NodeReaders {
   }
 
   /**
-   * After an exception, a reader may have taken entries that it has not delivered, and the watches
-   * that all readers share may have missed a write. To go on could hide events.
+   * Fails all readers and discards the group watches after a task has thrown an unexpected
+   * exception. At that point a reader may have consumed entries without delivering them, and the
+   * shared watches may have missed a write, so continuing could silently skip events.
    */
   private void failAll(RuntimeException cause) {
     LOG.error("The queries of this node have failed. Please report this error.", cause);
@@ -187,7 +229,10 @@ public final class NodeReaders {
     List.copyOf(open).forEach(reader -> reader.failed(failure));
   }
 
-  /** Passes the exception of any task to {@link #failAll}. */
+  /**
+   * A {@link ReaderHost} wrapper that passes any runtime exception thrown by a task to {@link
+   * #failAll}.
+   */
   private final class GuardedHost implements ReaderHost {
     private final ReaderHost delegate;
 

@@ -5,19 +5,26 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The memory of a node's readers: one half for the fetches under way, and one for the entries that
- * were read ahead. The latter are a cache. The readers that have been stalled longest lose theirs,
- * and fetch them again, so no reader waits for another's memory.
+ * Limits the memory that the {@link FeedReader}s of a node use. Half of the budget is for the
+ * fetches in flight, and the other half is for entries that have been read ahead and are waiting
+ * for their consumer.
+ *
+ * <p>The entries that have been read ahead are treated as a cache. When they exceed their half, the
+ * readers that have been inactive for the longest time drop their entries and fetch them again
+ * later. A reader therefore never waits for another reader to release memory.
  */
 final class ReadBudget {
   private static final int MIN_CHUNK_BYTES = 16 << 10;
 
   private final long maxBufferedBytes;
 
-  /** So small that the most fetches that can be under way fit their half. */
+  /**
+   * The size limit of a fetched page, in bytes. It is chosen so that the maximum number of
+   * concurrent fetches fits in half of the budget.
+   */
   private int maxPageBytes;
 
-  /** The least recently used first. */
+  /** The readers that may have buffered entries, least recently used first. */
   private final Set<FeedReader> holders = new LinkedHashSet<>();
 
   private long bufferedBytes;
@@ -35,14 +42,19 @@ final class ReadBudget {
   }
 
   /**
-   * How much a consumer takes at a time, and then holds outside the budget. Each chunk waits for a
-   * turn of a thread that writes also use, so few readers get large ones.
+   * Returns the size limit, in bytes, of a chunk of entries that a consumer receives at a time,
+   * given the number of open readers. The consumer holds its chunk outside the budget, so chunks
+   * shrink as the number of readers grows. With few readers the chunks are large, because each
+   * chunk has to wait for a thread that is also used for writes.
    */
   long chunkBytes(int readers) {
     return Math.max(MIN_CHUNK_BYTES, Math.min(FeedPage.MAX_BYTES, maxBufferedBytes / 8 / readers));
   }
 
-  /** Whether a cursor may fetch before it is empty. */
+  /**
+   * Returns true if enough of the budget is free for a cursor to fetch more entries before its
+   * buffer is empty.
+   */
   boolean isAmple() {
     return bufferedBytes < maxBufferedBytes / 2;
   }
@@ -55,13 +67,17 @@ final class ReadBudget {
     bufferedBytes += bytes;
   }
 
-  /** Call it after the reader has delivered what it can, so that it progresses with any budget. */
+  /**
+   * Marks a reader as the most recently used, and drops the buffers of the least recently used
+   * readers until the budget is met. Call this method after the reader has delivered what it can,
+   * so that the reader makes progress however small the budget is.
+   */
   void usedBy(FeedReader reader) {
     holders.remove(reader);
     holders.add(reader);
-    // The reply to a watch fills the buffers of several readers at once. Those that are not holders
-    // yet call this method next, so the budget can stay exceeded until the last of them has done
-    // so.
+    // The response to a watch fills the buffers of several readers at once. Any of these readers
+    // that is not yet in holders calls this method next, so the budget can remain exceeded until
+    // the last reader has done so.
     while (bufferedBytes > maxBufferedBytes && !holders.isEmpty()) {
       evict(holders.iterator().next());
     }

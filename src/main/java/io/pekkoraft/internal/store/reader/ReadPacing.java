@@ -4,16 +4,21 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.stream.Attributes;
 
 /**
- * Lets a consumer that prefers batches make its live query pause after each report of new events.
- * During the pause, new events stay in the store, and the query then gets them with one request. A
- * projection adds this attribute to its source, which passes it on to the query inside.
+ * A stream attribute that lets a consumer pause its live query after each report of new events, so
+ * that it receives events in batches. Events that are written during the pause stay in the store,
+ * and the query reads them together afterwards instead of sending a request for each write.
+ *
+ * <p>A projection adds this attribute to its source, and the query inside the source passes the
+ * attribute to its {@link FeedReader}.
  */
 public interface ReadPacing extends Attributes.Attribute {
   /**
-   * Called when the node has learned of new writes. The query delivers their entries, and any
-   * backlog, even during the pause. It must not block.
+   * Called when the node has been notified of new writes, to ask whether the query should pause.
+   * The query delivers the entries of these writes, and any earlier entries, even during the pause.
+   * This method must not block.
    *
-   * @return completes at the end of the pause. A stage that is already complete causes no pause
+   * @return a stage that completes when the pause is over. A stage that is already complete causes
+   *     no pause
    */
   CompletionStage<?> pause();
 }

@@ -3,17 +3,26 @@ package io.pekkoraft.internal.store.replica;
 import java.util.List;
 
 /**
- * Identifies the history of a group up to a batch.
+ * A position in the sequence of batches that an event group has accepted. A batch is an atomic set
+ * of puts and deletes. The position includes a running hash, so it identifies the whole history up
+ * to the batch and not just the batch's number. Replica copies, backups and the archive use
+ * positions to check that further batches continue the data that they already have.
  *
- * @param group the value of the group's id
- * @param digest that of the {@link Fence} after the batch
+ * @param group the numeric value of the group's id
+ * @param batch the number of the last included batch, or 0 before the first batch
+ * @param digest the running hash of all batches up to and including {@code batch}, as in {@link
+ *     Fence#digest}
  */
 public record BatchPosition(long group, long batch, long digest) {
   public static BatchPosition of(long group, Fence fence) {
     return new BatchPosition(group, fence.lastBatch(), fence.digest());
   }
 
-  /** A replica stores the id of its group only with its first batch. This adds it before that. */
+  /**
+   * Returns this position, with the group id replaced by {@code id} if the position is before the
+   * first batch. A replica stores the id of its group only with its first batch, so the position of
+   * an empty replica has no id.
+   */
   public BatchPosition orStartOf(long id) {
     return batch == 0 ? new BatchPosition(id, batch, digest) : this;
   }

@@ -6,9 +6,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/** The applied batches of a replica that wait for the disk. Thread-safe. */
+/**
+ * Holds the batches that the peer of a {@link Replica} has applied, but that have not yet been
+ * written to the replica's database. The queue lets the peer apply batches without waiting for the
+ * disk. While the queue is full, the peer pauses, which bounds the memory for the batches. This
+ * class is thread-safe.
+ */
 final class BatchQueue {
-  /** About the heap that a batch takes besides its mutations. */
+  /** The approximate number of heap bytes that a queued batch uses in addition to its mutations. */
   private static final int BATCH_OVERHEAD = 200;
 
   private final LongSupplier maxBytes;
@@ -16,12 +21,20 @@ final class BatchQueue {
   private List<Queued> batches = new ArrayList<>();
   private volatile long bytes;
 
-  /** A batch, and the fence after it. */
+  /**
+   * A batch that is waiting to be written.
+   *
+   * @param source the binding of the peer that applied the batch
+   * @param fence the group's fence after the batch, which contains the batch's number
+   */
   record Queued(ReplicaBinding source, Fence fence, Mutations mutations) {}
 
-  /** Stops adding batches while the queue is full. */
+  /** A source of batches that stops adding batches while the queue is full. */
   interface Producer {
-    /** Called when the full queue was emptied. Must not block. */
+    /**
+     * Called when a queue that was full has been emptied, so that the producer can resume. This
+     * method must not block.
+     */
     void caughtUp();
   }
 
@@ -29,14 +42,20 @@ final class BatchQueue {
     this.maxBytes = maxBytes;
   }
 
-  /** Adds a batch, even to a full queue, and returns whether it is the only one. */
+  /**
+   * Adds a batch, even if the queue is full. Returns true if the queue was empty before, in which
+   * case the caller must schedule a write.
+   */
   synchronized boolean add(Queued batch) {
     batches.add(batch);
     bytes += batch.mutations().size() + BATCH_OVERHEAD;
     return batches.size() == 1;
   }
 
-  /** Whether the queue is full. If so, {@code source} is notified when it is emptied. */
+  /**
+   * Returns true if the queue is full. In that case, {@code source} is notified through {@link
+   * Producer#caughtUp} when the queue is emptied.
+   */
   boolean isFullFor(Producer source) {
     return bytes >= maxBytes.getAsLong() && pause(source);
   }

@@ -4,9 +4,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which batches stay in the {@link RetainedBatches} of a replica: those that the archive
- * lacks, and those after its oldest checkpoint. A reader that is so far behind that it could fill
- * the disk is given up, and must start again from a new checkpoint. Not thread-safe.
+ * Decides which batches a replica keeps in its {@link RetainedBatches}. Two kinds of readers need
+ * these batches. The archive (the continuous backup) needs the batches that have not been archived
+ * yet, and the receiver of a {@link Checkpoint} needs the batches that were written after the
+ * checkpoint.
+ *
+ * <p>If a reader falls so far behind that its batches could fill the disk, the replica stops
+ * retaining them. That reader must then start again from a new checkpoint. This class is not
+ * thread-safe.
  */
 final class BatchRetention {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
@@ -28,18 +33,25 @@ final class BatchRetention {
     archivedThrough = batch;
   }
 
-  /** Whether new batches must be kept. */
+  /** Returns true if new batches must be retained, either for a checkpoint or for the archive. */
   boolean hasReaders() {
     return checkpoints.retainedAfter().isPresent() || limits.archiveBytes() > 0;
   }
 
-  /** The last batch that no reader needs. */
+  /**
+   * Returns the number of the last batch that neither the archive nor a checkpoint needs, or {@code
+   * Long.MAX_VALUE} if no batches have to be retained.
+   */
   long unneededThrough() {
     var forArchive = limits.archiveBytes() > 0 ? archivedThrough : ALL;
     return Math.min(forArchive, checkpoints.retainedAfter().orElse(ALL));
   }
 
-  /** Gives up the readers that have too much waiting for them, and returns whether it has. */
+  /**
+   * Stops retaining the existing batches for the checkpoints, or for the archive, if the retained
+   * batches exceed the respective limit. Returns true in that case, and the caller should then
+   * delete the batches that are no longer needed.
+   */
   boolean giveUpIfTooLarge(RetainedBatches backlog, long lastBatch) {
     if (checkpoints.retainedAfter().isPresent() && backlog.bytes() > limits.checkpointBytes()) {
       LOG.warn(
@@ -50,7 +62,8 @@ final class BatchRetention {
       checkpoints.stopRetaining();
       return true;
     }
-    // What only a checkpoint needs does not count against the archive.
+    // Apply the archive's limit only if no retained batch has been archived yet, because batches
+    // that only a checkpoint needs must not count against that limit.
     var isAllUnarchived = backlog.bytes() > 0 && !backlog.hasAnyThrough(archivedThrough);
     if (isAllUnarchived && backlog.bytes() > limits.archiveBytes()) {
       archivedThrough = lastBatch;

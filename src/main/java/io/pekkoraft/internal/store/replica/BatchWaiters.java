@@ -6,11 +6,18 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The readers of a replica that wait until a batch is stored. Thread-safe. */
+/**
+ * Tracks the readers of a {@link Replica} that are waiting for a batch to be written to the
+ * replica's database. A peer only queues a batch when it applies it, so the batch becomes readable
+ * slightly later. This class is thread-safe.
+ */
 final class BatchWaiters {
   private final Executor readers;
 
-  /** The batch for which each reader waits. */
+  /**
+   * Maps the future of each waiting reader to the number of the batch that the reader is waiting
+   * for.
+   */
   private final Map<CompletableFuture<Long>, Long> waiting = new LinkedHashMap<>();
 
   private volatile long lastStored;
@@ -23,7 +30,10 @@ final class BatchWaiters {
     return lastStored;
   }
 
-  /** See {@link ReplicaStore#whenStored}. */
+  /**
+   * Returns a future that completes, with the number of the last stored batch, once {@code batch}
+   * has been stored. See {@link ReplicaStore#whenStored}.
+   */
   synchronized CompletableFuture<Long> whenStored(long batch) {
     if (lastStored >= batch) {
       return CompletableFuture.completedFuture(lastStored);
@@ -38,14 +48,20 @@ final class BatchWaiters {
     waiting.remove(result);
   }
 
-  /** Called when new read handles end with {@code batch}. */
+  /**
+   * Records that {@code batch} is now the last batch that new read handles include, and completes
+   * the futures that were waiting for this batch or an earlier one.
+   */
   void stored(long batch) {
     lastStored = batch;
-    // The callbacks of readers must not delay the next write.
+    // Complete the futures on the readers' executor, so that their callbacks do not delay the next
+    // write.
     takeThrough(batch).forEach(result -> readers.execute(() -> result.complete(batch)));
   }
 
-  /** Called when the data is gone. */
+  /**
+   * Fails the futures of all waiting readers. Called when the replica has been deleted or closed.
+   */
   void failAll(StoreException cause) {
     lastStored = 0;
     takeThrough(Long.MAX_VALUE)

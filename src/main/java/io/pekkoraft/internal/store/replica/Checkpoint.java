@@ -11,17 +11,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The manifest of a checkpoint: the files of one replica's database after one batch. Bulk data
- * moves only in this form, to refill or move a replica, and into a backup.
+ * The manifest of a checkpoint. A checkpoint consists of the files of one replica's database as of
+ * one batch. Checkpoints are used to transfer a whole database, both to copy a replica to another
+ * node and to make a backup.
  *
- * <p>A checkpoint and its replica go on to have files of equal name with other content, and RocksDB
- * opens a table with a flipped bit. So a reader must compare the checksum of each file.
+ * <p>Whoever reads a checkpoint must verify the checksum of each file, for two reasons. The
+ * checkpoint and its replica can later have files with the same name but different content, and
+ * RocksDB opens a table file without noticing a flipped bit.
  *
- * @param group the name of the group
- * @param peer the peer that holds the checkpoint
- * @param id unique among the checkpoints of that peer
- * @param replica the record in the files
- * @param files all that are needed to open the database
+ * @param group the name of the event group
+ * @param peer the peer whose replica holds the checkpoint
+ * @param id an id that is unique among the checkpoints of that peer
+ * @param replica the replica record in the checkpoint's files, which identifies the last included
+ *     batch
+ * @param files all files that are needed to open the database
  */
 public record Checkpoint(
     String group,
@@ -31,14 +34,23 @@ public record Checkpoint(
     StoredReplica replica,
     List<StoredFile> files) {
 
-  /** The name of the file that holds a manifest, beside the files that it lists. */
+  /**
+   * The name of the file in which a manifest is stored, in the same directory as the files that it
+   * lists.
+   */
   private static final String MANIFEST = "checkpoint";
 
   public enum Purpose {
-    /** It survives a restart of its holder, because the receiver goes on where it was. */
+    /**
+     * The checkpoint is the source for copying a replica to another node. It survives a restart of
+     * the node that holds it, so that the receiver can resume the transfer.
+     */
     COPY,
 
-    /** It ends with the process of its holder. */
+    /**
+     * The checkpoint is the source for a backup. It does not survive a restart of the node that
+     * holds it.
+     */
     BACKUP
   }
 
@@ -46,7 +58,7 @@ public record Checkpoint(
     return replica.position();
   }
 
-  /** The size of all files. */
+  /** Returns the total size of the checkpoint's files, in bytes. */
   public long bytes() {
     return files.stream().mapToLong(StoredFile::size).sum();
   }
@@ -59,7 +71,10 @@ public record Checkpoint(
     disk.writeChecked(directory.resolve(MANIFEST), RaftCbor.write(this));
   }
 
-  /** Empty if the manifest is missing or damaged, which makes the directory useless. */
+  /**
+   * Reads the manifest in a directory. Returns empty if the manifest is missing or corrupt, in
+   * which case the other files in the directory are unusable.
+   */
   static Optional<Checkpoint> readFrom(StoreFiles disk, Path directory) {
     try {
       return disk.readChecked(directory.resolve(MANIFEST))
@@ -73,7 +88,10 @@ public record Checkpoint(
     return fileName.equals(MANIFEST);
   }
 
-  /** Durably deletes a directory. The manifest goes first, so that a crash leaves no valid one. */
+  /**
+   * Durably deletes the directory of a checkpoint or of an unfinished copy. The manifest is deleted
+   * first, so that a crash cannot leave a valid manifest whose files are missing.
+   */
   static void deleteDirectory(StoreFiles disk, Path directory) {
     if (!disk.list(directory).isEmpty()) {
       disk.delete(directory.resolve(MANIFEST));

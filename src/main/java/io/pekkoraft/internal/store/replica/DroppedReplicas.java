@@ -14,16 +14,21 @@ import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /**
- * Remembers that an erasure is pending for data that is in no live database.
+ * Records that a node has a pending erasure for data outside the live databases of its replicas. An
+ * erasure rewrites the node's files so that they no longer contain the bytes of deleted data.
  *
- * <p>A replica has its erasure mark inside its database, so the mark goes when the database is
- * removed, replaced by a copy, or quarantined. But the payloads stay in the WAL, the checkpoints or
- * the quarantine, where later deletions never reach them. The same holds for the files of an
- * unfinished copy. So each such event leaves a mark of its own, until a pass has erased the node.
+ * <p>A replica normally records a pending erasure inside its database (see {@link ErasureMark}).
+ * That record is lost when the database is removed, replaced by a copy from another node, or moved
+ * to the {@link Quarantine}. However, the payloads can remain in the WAL, in checkpoints or in the
+ * quarantine, where later deletions never reach them. The same applies to the files of an
+ * unfinished copy. In each of these cases this class therefore creates a <em>marker file</em>,
+ * which stays until an erasure pass has processed the node.
  *
- * <p>A mark is an empty file, which fits on a full disk too. Its name has the three values of a
- * {@link PendingErasure}, such as {@code DROPPED_1798900000000_1798990000000_true}. Thread-safe,
- * since these files are all its state. The methods block.
+ * <p>A marker file is empty, so that it can be created even on a full disk. Its name contains the
+ * three values of a {@link PendingErasure}, for example {@code
+ * DROPPED_1798900000000_1798990000000_true}.
+ *
+ * <p>This class is thread-safe, because it keeps its state in these files. The methods block.
  */
 public final class DroppedReplicas {
   private static final Pattern NAME = Pattern.compile("DROPPED_(-?\\d+)_(-?\\d+)_(true|false)");
@@ -39,15 +44,23 @@ public final class DroppedReplicas {
     this.wallClock = wallClock;
   }
 
-  /** With a wall clock that is far behind, a new mark would be overdue at once. */
+  /**
+   * Makes new marker files use the baseline time of the cluster clock (cluster time without its
+   * jumps) when it is available, instead of this node's wall clock. If the wall clock were far
+   * behind, the erasure for a new marker file would be overdue immediately.
+   */
   public void useTimeOf(ClusterClock clock) {
     baselineMicros = clock::baselineMicros;
   }
 
   /**
-   * Durably adds a mark, before a replica gives up a database or begins a copy.
+   * Durably creates a marker file. Called before a replica discards or quarantines a database, and
+   * before it starts a copy from another node.
    *
-   * @param inherited the mark of that database, if it has one
+   * @param inherited the pending erasure that is recorded in the database being discarded or
+   *     copied, if any
+   * @param mayHaveMissedDeletions true if the database may contain data that its group has deleted
+   *     without this replica applying the deletion. See {@link PendingErasure#hasDroppedReplica}
    */
   void add(Optional<PendingErasure> inherited, boolean mayHaveMissedDeletions) {
     var baseline = baselineMicros.getAsLong();
@@ -85,7 +98,10 @@ public final class DroppedReplicas {
         Boolean.parseBoolean(values[3]));
   }
 
-  /** Removes the {@link #marks} that a pass has read at its beginning. */
+  /**
+   * Deletes the given marker files. An erasure pass calls this method when it has completed, with
+   * the names that {@link #marks} returned when the pass started.
+   */
   public void clear(List<String> marks) {
     marks.forEach(mark -> files.delete(directory.resolve(mark)));
   }

@@ -4,8 +4,14 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /**
- * Tells the replicas that a batch removes data which was deleted some time ago, since the deadline
- * of its erasure counts from then. The batch deletes a key that has this age, and never exists.
+ * Encodes a special key that tells the replicas that a batch removes data which was deleted some
+ * time ago.
+ *
+ * <p>The bytes of deleted data must be erased from the files within a deadline that counts from the
+ * deletion. Deleted events may be retained for a projection, however, so that their keys are
+ * removed only by a later batch. That batch also deletes a key that contains the age of the
+ * original deletion, and {@link ErasureMark} backdates the pending erasure by this age. The key
+ * itself is never stored. Its format is:
  *
  * <pre>
  *   a, slice (2 bytes), age in milliseconds (8 bytes)
@@ -26,7 +32,9 @@ public final class EarlierDeletion {
         .array();
   }
 
-  /** Zero for any other key. */
+  /**
+   * Returns the age that is encoded in a key created by {@link #key}, or zero for any other key.
+   */
   public static Duration ageIn(byte[] key) {
     return key.length == KEY_BYTES && key[0] == KIND
         ? Duration.ofMillis(ByteBuffer.wrap(key).getLong(AGE_AT))

@@ -6,21 +6,29 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Remembers since when the files of a database may hold deleted data, so that an erasure rewrites
- * them in time. The mark is part of the {@link StoredReplica}, so no crash forgets it, and a copy
- * of the files inherits it. Not thread-safe.
+ * Tracks the <em>erasure mark</em> of a database: the time of the oldest deletion whose data may
+ * still be in the database's files. Deleting a key only hides its value, so the node uses the mark
+ * to schedule an erasure, which rewrites the files, before the deadline for that deletion.
+ *
+ * <p>The mark is stored in the {@link StoredReplica} record, atomically with the deletion. It
+ * therefore survives a crash, and a copy of the files inherits it. This class is not thread-safe.
  */
 final class ErasureMark {
   /**
-   * Stands for the time of a deletion whose timestamp was not trusted. The erasure treats it like
-   * any other time in the future, which a clock that was ahead may have left.
+   * The placeholder for the time of a deletion whose timestamp was not trusted (not confirmed by a
+   * majority of the nodes). The erasure treats this value like any other time in the future, such
+   * as a timestamp from a clock that was ahead.
    */
   private static final Instant UNKNOWN = Instant.ofEpochMilli(Long.MAX_VALUE);
 
   private final SystemClock clock;
   private Optional<Instant> oldest;
 
-  /** The mark that remains when the erasure that began last ends. */
+  /**
+   * The time of the oldest deletion since the latest erasure started (or since the database was
+   * opened). That erasure does not cover these deletions, so this time becomes the mark when the
+   * erasure completes.
+   */
   private Optional<Instant> later = Optional.empty();
 
   ErasureMark(Optional<Instant> stored, SystemClock clock) {
@@ -33,8 +41,9 @@ final class ErasureMark {
   }
 
   /**
-   * Notes that a batch deletes a key. Only the first deletion counts, and an {@link
-   * EarlierDeletion}, which moves the mark back.
+   * Records that a batch deletes a key. The first deletion sets the mark. Later deletions leave the
+   * mark unchanged, except that the key of an {@link EarlierDeletion} can move it to an earlier
+   * time.
    */
   void deleting(byte[] key, Mutations batch) {
     var age = EarlierDeletion.ageIn(key);
@@ -47,13 +56,21 @@ final class ErasureMark {
     oldest = moved(oldest, deletedAt, age);
   }
 
-  /** A mark of unknown age stays, because it is due within minutes. */
+  /**
+   * Returns the mark that results from a deletion. An existing mark is replaced only if the
+   * deletion is backdated ({@code age} is not zero) to a time that is not later than the mark. An
+   * {@link #UNKNOWN} mark is kept, because it makes the erasure due within minutes anyway.
+   */
   private static Optional<Instant> moved(Optional<Instant> mark, Instant deletedAt, Duration age) {
     return mark.filter(it -> age.isZero() || it.equals(UNKNOWN) || it.isBefore(deletedAt))
         .or(() -> Optional.of(deletedAt));
   }
 
-  /** After a restart, that may be long ago. Without a stamp, it is now. */
+  /**
+   * Returns the time at which a batch was written, according to its first write marker. This time
+   * can be long ago if the batch is replayed after a restart. Returns {@link #UNKNOWN} if the
+   * marker's time is not trusted, and the current time if the batch has no write marker.
+   */
   private Instant timeOf(Mutations batch) {
     return batch.writeMarkers().stream()
         .findFirst()

@@ -4,14 +4,19 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Remembers the first failure of something that can't recover, and is replaced instead.
- * Thread-safe.
+ * Records the first failure of a component that cannot recover and must be replaced, such as a
+ * replica's open database after a failed write. Once the latch has failed, it rejects all further
+ * guarded operations, so that nothing builds on writes that may have been lost. This class is
+ * thread-safe.
  */
 final class FailureLatch {
   private final AtomicReference<StoreException> first = new AtomicReference<>();
   private volatile Consumer<StoreException> listener = cause -> {};
 
-  /** Replaces the listener, which must not block. It is also told of an earlier failure. */
+  /**
+   * Sets the listener for the first failure, replacing any previous listener. If the latch has
+   * already failed, the new listener is called immediately. The listener must not block.
+   */
   void onFailure(Consumer<StoreException> newListener) {
     listener = newListener;
     if (hasFailed()) {
@@ -19,7 +24,10 @@ final class FailureLatch {
     }
   }
 
-  /** Returns the exception for the caller to throw. */
+  /**
+   * Records a failure, and notifies the listener if this is the first failure. Returns {@code e} as
+   * a {@link StoreException} for the caller to throw.
+   */
   StoreException fail(Throwable e) {
     var cause = StoreException.of(e);
     if (first.compareAndSet(null, cause)) {
@@ -38,7 +46,10 @@ final class FailureLatch {
     }
   }
 
-  /** Runs an operation, unless an earlier one has failed. Any exception is final. */
+  /**
+   * Runs an operation, or throws a {@link StoreException} if the latch has already failed. Any
+   * exception from the operation fails the latch permanently.
+   */
   void guard(Runnable operation) {
     requireWorking();
     try {

@@ -9,13 +9,21 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Decides which batches a group accepts: only those of its latest writer, without gaps. A batch
- * therefore meets exactly the data from which its writer has derived it.
+ * The in-memory Raft state of an event group, which decides which batches the group accepts.
  *
- * @param epoch the number of claims so far
- * @param lastBatch the number of accepted batches, over all epochs
+ * <p>The group's writer (an actor on the leader's node) validates requests against the stored data
+ * and proposes the resulting puts and deletes as numbered batches. A batch is correct only for the
+ * data from which it was derived. Each new writer therefore starts a new <em>epoch</em> with a
+ * {@code BeginEpoch} command, and the group accepts a batch only if it has the current epoch and
+ * the next batch number. For example, if a batch from the writer of epoch 4 reaches the log after
+ * epoch 5 has started, every replica ignores that batch.
+ *
+ * @param epoch the current epoch, which each {@code BeginEpoch} command increments
+ * @param lastBatch the number of batches accepted in all epochs, which is also the number of the
+ *     last accepted batch
  * @param digest a running hash of the accepted batches
- * @param ended the value of {@code lastBatch} at the end of the latest epochs, the newest first
+ * @param ended the value of {@code lastBatch} at the end of each of the previous epochs, newest
+ *     first, for at most 8 epochs
  */
 public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
   public static final Fence INITIAL = new Fence(0, 0, 0, List.of());
@@ -23,12 +31,16 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
   private static final int REMEMBERED_EPOCHS = 8;
   private static final long SKIPPED_EPOCHS = 1_000_000;
 
-  /** Odd, so that a difference between two digests survives all later batches. */
+  /**
+   * The multiplier of the running hash. It is odd, so that two different digests remain different
+   * after the same later batches have been added to both.
+   */
   private static final long DIGEST_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
   /**
-   * The last batch that was accepted in or before an epoch. It is final if that epoch is not the
-   * current one. Empty if the epoch has not begun, or more than 8 have begun after it.
+   * Returns the number of the last batch that was accepted in or before the given epoch. The result
+   * is final unless that epoch is the current one. Returns empty if the epoch has not started yet
+   * or is no longer remembered, which is the case once more than 8 later epochs have started.
    */
   public OptionalLong lastBatchOf(long writerEpoch) {
     var age = epoch - writerEpoch;
@@ -37,7 +49,10 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
         : OptionalLong.of(age == 0 ? lastBatch : ended.get((int) age - 1));
   }
 
-  /** Whether a batch that the writer of an epoch has sent is known to be accepted. */
+  /**
+   * Returns true if the batch that the writer of {@code writerEpoch} sent with this number is known
+   * to have been accepted.
+   */
   public boolean contains(long writerEpoch, long number) {
     return number <= lastBatchOf(writerEpoch).orElse(0);
   }
@@ -48,8 +63,9 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
   }
 
   /**
-   * Skips all epochs that writers of a lost group may have had, so that their outcomes stay
-   * unknown.
+   * Returns the initial fence of a new Raft group that takes over the data of a group that lost its
+   * quorum. The new fence skips all epochs that writers of the lost group may have used, so that
+   * the outcome of their batches is reported as unknown.
    */
   Fence inNewGroup() {
     return new Fence(epoch + SKIPPED_EPOCHS, lastBatch, digest, List.of());
@@ -78,7 +94,7 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
     return buffer.array();
   }
 
-  /** Reads the rest of {@code buffer}. */
+  /** Decodes a fence from all remaining bytes of {@code buffer}. */
   static Fence decode(ByteBuffer buffer) {
     var epoch = buffer.getLong();
     var lastBatch = buffer.getLong();

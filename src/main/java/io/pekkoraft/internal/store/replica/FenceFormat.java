@@ -13,8 +13,10 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * The snapshot of an event group holds only the fence. Reading it checks that the replica has the
- * fence's batches.
+ * The Raft snapshot format of an event group. A snapshot contains only the {@link Fence}, which
+ * identifies the last applied batch, because the data itself is in the replica's database. Reading
+ * a snapshot checks that the database contains all batches up to that fence, and fails if the
+ * database is behind.
  */
 public final class FenceFormat implements SnapshotFormat<Fence> {
   private static final byte[] MAGIC = "pekko-raft checkpoint 1".getBytes(UTF_8);
@@ -25,7 +27,10 @@ public final class FenceFormat implements SnapshotFormat<Fence> {
     this.data = data;
   }
 
-  /** The fence in the state of a snapshot; empty if it is not that of an event group. */
+  /**
+   * Reads the fence from the state in a snapshot, without checking any database. Returns empty if
+   * the snapshot does not have the format of an event group.
+   */
   public static Optional<Fence> parse(InputStream in) throws IOException {
     return Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)
         ? Optional.of(Fence.decode(ByteBuffer.wrap(in.readAllBytes())))

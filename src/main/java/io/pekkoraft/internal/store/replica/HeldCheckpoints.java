@@ -14,11 +14,17 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * The checkpoints that a replica holds for others. Their files are made and deleted while writes go
- * on, so a checkpoint counts from before its first file until after its last one: an erasure must
- * not miss it.
+ * Tracks the {@link Checkpoint}s that one replica holds for backups and for copies to other nodes,
+ * and creates and deletes their files. While a checkpoint exists, the replica also retains the
+ * later batches, so that the receiver can catch up.
  *
- * <p>Thread-safe. The monitor guards only the fields, and is never held during I/O.
+ * <p>A checkpoint may contain data that has since been deleted, so an erasure (the removal of
+ * deleted data from all files of the node) must not overlook any checkpoint. Files are created and
+ * deleted while writes continue, so a checkpoint is registered here before its first file is
+ * created, and stays registered until its last file has been deleted. An <em>ended</em> checkpoint
+ * can no longer be read and is waiting for the deletion of its files.
+ *
+ * <p>This class is thread-safe. Its monitor guards only the fields, and is never held during I/O.
  */
 final class HeldCheckpoints {
   private final String group;
@@ -29,10 +35,13 @@ final class HeldCheckpoints {
   private final Map<Long, Checkpoint> complete = new TreeMap<>();
   private final Set<Long> ended = new TreeSet<>();
 
-  /** Those whose files a thread is making or deleting. */
+  /** The ids of the checkpoints whose files a thread is currently creating or deleting. */
   private final Set<Long> inWork = new TreeSet<>();
 
-  /** The batch at which each checkpoint was begun, as long as it retains the later ones. */
+  /**
+   * Maps the id of each checkpoint to the replica's last batch at the time the checkpoint was
+   * started. The replica retains the later batches for as long as the entry exists.
+   */
   private final Map<Long, Long> retainedAfter = new TreeMap<>();
 
   HeldCheckpoints(String group, PeerId peer, StoreFiles files, ReplicaDirectory directory) {
@@ -42,7 +51,11 @@ final class HeldCheckpoints {
     this.directory = directory;
   }
 
-  /** Finds those of an earlier process. One without a manifest is unfinished, or of a backup. */
+  /**
+   * Registers the checkpoints that an earlier process has left on disk. A checkpoint without a
+   * valid manifest, such as an unfinished checkpoint or a checkpoint for a backup, is marked for
+   * deletion.
+   */
   void load() {
     for (var id : directory.checkpointIds()) {
       var found = Checkpoint.readFrom(files, directory.checkpoint(id));
@@ -51,15 +64,21 @@ final class HeldCheckpoints {
     }
   }
 
-  // Making.
+  // Creating checkpoints.
 
-  /** Retains the batches after this one, which the checkpoint will include in any case. */
+  /**
+   * Registers a new checkpoint, and starts retaining the batches after {@code batch}. The
+   * checkpoint's files will include at least the batches up to {@code batch}.
+   */
   synchronized void begin(long id, long batch) {
     inWork.add(id);
     retainedAfter.put(id, batch);
   }
 
-  /** Makes the files of a checkpoint that has begun. After a failure, it has ended. */
+  /**
+   * Creates the files of a checkpoint that has been registered with {@link #begin}, and returns its
+   * manifest. If the creation fails, the checkpoint is deleted.
+   */
   Checkpoint make(
       long id, Checkpoint.Purpose purpose, GroupId groupId, Supplier<LiveDatabase> live) {
     var made = Optional.<Checkpoint>empty();
@@ -77,7 +96,8 @@ final class HeldCheckpoints {
     live.persist(StorageEngine::flush);
     files.createDirectory(path);
     var linked = live.inspect(it -> it.checkpoint(path)).orElseThrow(() -> gone(id));
-    // The flush may have included later batches, so only the files know their position.
+    // Read the position from the checkpoint's own files, because the flush may have included
+    // batches that were stored after the checkpoint was registered.
     var record = live.recordIn(files, path);
     var named = record.lastBatch() == 0 ? record.at(groupId, record.fence()) : record;
     var checkpoint = new Checkpoint(group, peer, id, purpose, named, linked);
@@ -88,7 +108,10 @@ final class HeldCheckpoints {
   }
 
   /**
-   * @param made empty if that has failed
+   * Records that the creation of a checkpoint is over. The checkpoint becomes readable, unless the
+   * creation failed or {@link #end} was called in the meantime.
+   *
+   * @param made the manifest of the checkpoint, or empty if the creation failed
    */
   private synchronized void finish(long id, Optional<Checkpoint> made) {
     inWork.remove(id);
@@ -100,14 +123,17 @@ final class HeldCheckpoints {
     }
   }
 
-  // Reading.
+  // Reading checkpoints.
 
-  /** Those that can be read. */
+  /** Returns the checkpoints that are complete and can be read. */
   synchronized List<Checkpoint> complete() {
     return List.copyOf(complete.values());
   }
 
-  /** All that may have files. */
+  /**
+   * Returns the ids of all checkpoints that may have files on disk, including the checkpoints that
+   * are being created or are waiting for deletion.
+   */
   synchronized Set<Long> ids() {
     var ids = new TreeSet<>(complete.keySet());
     ids.addAll(inWork);
@@ -131,7 +157,9 @@ final class HeldCheckpoints {
             + " or its files are damaged.");
   }
 
-  /** See {@link Replica#readCheckpoint}. */
+  /**
+   * Reads up to {@code maxBytes} from one file of a checkpoint. See {@link Replica#readCheckpoint}.
+   */
   Bytes read(long id, String file, long offset, int maxBytes) {
     if (require(id).file(file).isEmpty() || offset < 0) {
       throw new IllegalArgumentException("The checkpoint has no byte " + offset + " of " + file);
@@ -142,19 +170,25 @@ final class HeldCheckpoints {
 
   // Retaining batches.
 
-  /** The checkpoints need the batches after this one; empty if they need none. */
+  /**
+   * Returns the number of the batch after which the replica must retain batches for its
+   * checkpoints, or empty if no checkpoint needs retained batches.
+   */
   synchronized Optional<Long> retainedAfter() {
     return retainedAfter.values().stream().reduce(Math::min);
   }
 
-  /** The present checkpoints keep their files, but no longer any batches. */
+  /** Stops retaining batches for the existing checkpoints. The checkpoints keep their files. */
   synchronized void stopRetaining() {
     retainedAfter.clear();
   }
 
-  // Deleting.
+  // Deleting checkpoints.
 
-  /** Idempotent. The files stay until {@link #deleteEnded}. */
+  /**
+   * Marks a checkpoint for deletion, and stops retaining batches for it. Its files remain until
+   * {@link #deleteEnded} is called. This method is idempotent.
+   */
   synchronized void end(long id) {
     if (complete.remove(id) != null || inWork.contains(id)) {
       ended.add(id);
@@ -162,7 +196,10 @@ final class HeldCheckpoints {
     }
   }
 
-  /** Leaves out those that are still being made. A deletion that fails is begun again later. */
+  /**
+   * Deletes the files of the checkpoints that are marked for deletion, except for checkpoints that
+   * another thread is still creating or deleting. If a deletion fails, a later call retries it.
+   */
   void deleteEnded() {
     for (var next = beginDeletion(); next.isPresent(); next = beginDeletion()) {
       var path = directory.checkpoint(next.get());

@@ -13,11 +13,16 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The read handles that this node holds open for readers on other nodes. A reader may die at any
- * time, and an open handle keeps disk space and delays erasures, so each handle has a lease.
- * Thread-safe.
+ * Keeps handles open on behalf of clients on other nodes, which refer to them by id. For example,
+ * the scrub (the background check of stored data) keeps a {@link PinnedHandle} open while it
+ * compares replicas.
  *
- * @param <V> a {@link PinnedHandle}, or what has one
+ * <p>A client may crash at any time, and an open read handle keeps deleted data on disk, which uses
+ * space and delays its erasure. Each handle therefore has a lease, and is closed if it is not used
+ * before the lease expires. This class is thread-safe.
+ *
+ * @param <V> the type of the handles, such as {@link PinnedHandle} or an action that resumes a
+ *     paused writer
  */
 public final class HeldHandles<V> {
   private final Duration lease;
@@ -29,7 +34,11 @@ public final class HeldHandles<V> {
   private record Held<V>(V handle, long expiryNanos) {}
 
   /**
-   * @param blocking closes the read handles that expire
+   * Creates an empty set of handles.
+   *
+   * @param lease how long a handle stays open after its last use
+   * @param close the function that closes a handle
+   * @param blocking the executor on which expired handles are closed
    */
   public HeldHandles(Duration lease, Consumer<V> close, SystemClock clock, Executor blocking) {
     this(
@@ -51,8 +60,8 @@ public final class HeldHandles<V> {
   }
 
   /**
-   * Returns the id of the read handle. It is random, so that an id from before a restart is
-   * unknown.
+   * Starts the lease of a handle, and returns the handle's id. Ids are random, so that an id from
+   * before a restart of this node is not mistaken for a new handle.
    */
   public long hold(V handle) {
     var id = ThreadLocalRandom.current().nextLong();
@@ -66,9 +75,10 @@ public final class HeldHandles<V> {
   }
 
   /**
-   * Returns a read handle, and renews its lease.
+   * Returns the handle with the given id, and renews its lease.
    *
-   * @throws IllegalStateException if this node no longer holds it
+   * @throws IllegalStateException if this node no longer holds the handle, for example because the
+   *     lease has expired or the node has restarted
    */
   public V use(long id) {
     var held = handles.computeIfPresent(id, (key, old) -> leased(old.handle()));
@@ -79,7 +89,7 @@ public final class HeldHandles<V> {
     return held.handle();
   }
 
-  /** Closes a read handle, unless it is closed already. Blocks. */
+  /** Closes the handle with the given id, unless it is already closed. This method blocks. */
   public void release(long id) {
     Optional.ofNullable(handles.remove(id)).map(Held::handle).ifPresent(close);
   }

@@ -9,9 +9,16 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The live database of a {@link Replica}, from its opening until it fails or is replaced. It
- * decides which exceptions are the end of it. Thread-safe, but only the owner of the replica's lock
- * may use the {@link #database}.
+ * The database that a {@link Replica} currently uses, from the time it is opened until it fails or
+ * is <em>retired</em> (closed on purpose because it was replaced or removed).
+ *
+ * <p>This class decides which exceptions are fatal for the database. A failed write, flush or
+ * compaction is fatal because writes may have been lost, and so is corrupt data. Such an exception
+ * fails the {@link FailureLatch}, which stops the peer. Other failures, such as an I/O error during
+ * a read, leave the database open.
+ *
+ * <p>This class is thread-safe, but only a thread that holds the replica's lock may use {@link
+ * #database}.
  */
 final class LiveDatabase {
   final long number;
@@ -20,7 +27,10 @@ final class LiveDatabase {
   final FailureLatch latch;
   private final Object replicaLock;
 
-  /** Once set, the engine is closed on purpose, so its exceptions no longer stop the peer. */
+  /**
+   * True once the database has been closed on purpose. From then on, exceptions from the storage
+   * engine are expected, and no longer stop the peer.
+   */
   private volatile boolean isRetired;
 
   LiveDatabase(
@@ -40,13 +50,19 @@ final class LiveDatabase {
     return isRetired;
   }
 
-  /** Closes it, because a copy has replaced it or its replica is removed. */
+  /**
+   * Closes the database because a copy from another node has replaced it or because its replica is
+   * being removed.
+   */
   void retire() {
     isRetired = true;
     database.close();
   }
 
-  /** A read handle whose failures stop a run of the peer. */
+  /**
+   * Opens a read handle. If a read through the handle fails, the peer that is connected through
+   * {@code source} is stopped, unless the database has been retired.
+   */
   ReplicaHandle handle(ReplicaBinding source) {
     return new ReplicaHandle(database.engine(), number, cause -> failRead(source, cause));
   }
@@ -59,12 +75,17 @@ final class LiveDatabase {
               + " has moved to another node, or was replaced by a copy, while it was read. Try"
               + " again.");
     }
-    // A failed read loses no write, so the database stays open, unless its files are wrong.
+    // Stop the peer, but leave the database open unless its files are corrupt, because a failed
+    // read does not lose any write.
     source.fail(cause);
     return cause.isDamage() ? latch.fail(cause) : cause;
   }
 
-  /** The record in a checkpoint of this database, which has the same damage if it has any. */
+  /**
+   * Reads the replica record from a checkpoint of this database. The checkpoint shares its table
+   * files with this database, so if the checkpoint is corrupt, this method also verifies the
+   * database.
+   */
   StoredReplica recordIn(StoreFiles files, Path checkpoint) {
     try (var engine = files.openReadOnly(checkpoint)) {
       return StoredReplica.of(engine);
@@ -74,7 +95,10 @@ final class LiveDatabase {
     }
   }
 
-  /** Changes the database. The caller holds the replica's lock. */
+  /**
+   * Applies a change to the database. Any exception is fatal for the database. The caller must hold
+   * the replica's lock.
+   */
   void change(Consumer<ReplicaDatabase> change) {
     latch.guard(
         () -> {
@@ -83,7 +107,10 @@ final class LiveDatabase {
         });
   }
 
-  /** Flushes or compacts, unless it is retired. After an exception, writes may be lost. */
+  /**
+   * Runs a flush or a compaction. An exception is fatal for the database, because writes may have
+   * been lost. If the database has been retired, exceptions are ignored.
+   */
   void persist(Consumer<StorageEngine> task) {
     try {
       latch.requireWorking();
@@ -96,9 +123,10 @@ final class LiveDatabase {
   }
 
   /**
-   * Runs a task that loses no write when it fails, so only damaged data stops the peer.
+   * Runs a task whose failure cannot lose any write. An exception therefore stops the peer only if
+   * it reports corrupt data.
    *
-   * @return empty if it is retired
+   * @return the result of the task, or empty if the task failed and the database has been retired
    */
   <T> Optional<T> inspect(Function<StorageEngine, T> task) {
     try {

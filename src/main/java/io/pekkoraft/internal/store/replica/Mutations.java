@@ -12,17 +12,24 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Puts and deletes, which take effect in their order. They are held in serialized form, so that a
- * peer handles a batch without looking at its keys.
+ * A sequence of puts and deletes, which take effect in order. This is the content of a batch that
+ * the writer of an event group replicates through Raft. The mutations are kept in serialized form,
+ * so that a peer can handle a batch without parsing its keys.
+ *
+ * <p>A batch can contain several writes, and a {@link WriteMarker} marks the end of a write. The
+ * serialized form is a sequence of mutations and write markers:
  *
  * <pre>
  *   mutation := key length (4 bytes), value length (4 bytes; -1 for a delete), key, value
- *   stamp    := 0 (4 bytes), -2 (4 bytes), first offset (8 bytes), last offset (8 bytes), time
- *   time     := twice the milliseconds since 1970, plus 1 if they are certain (8 bytes)
+ *   marker   := 0 (4 bytes), -2 (4 bytes), first offset (8 bytes), last offset (8 bytes), time
+ *   time     := twice the milliseconds since 1970, plus 1 if the time is trusted (8 bytes)
  * </pre>
+ *
+ * <p>A time is trusted if a majority of the nodes has confirmed it and their clocks have not just
+ * jumped.
  */
 public record Mutations(Bytes bytes) {
-  /** The bytes that a mutation takes besides its key and value. */
+  /** The number of bytes that a serialized mutation uses in addition to its key and value. */
   public static final int OVERHEAD = 2 * Integer.BYTES;
 
   public static final Mutations NONE = new Mutations(Bytes.EMPTY);
@@ -31,10 +38,12 @@ public record Mutations(Bytes bytes) {
   private static final int WRITE_MARKER = -2;
 
   /**
-   * Ends a write, and names its offsets, so that a restore can stop between two writes of a batch.
-   * It changes no data.
+   * Marks the end of one write within a batch and records the write's offsets, so that a restore
+   * can stop between two writes of the same batch. A write marker changes no data.
    *
-   * @param time the reading that gave the events of the write their timestamp
+   * @param first the first offset of the write
+   * @param last the last offset of the write
+   * @param time the clock reading from which the events of the write received their timestamp
    */
   public record WriteMarker(long first, long last, ClockReading time) {
     public static final int BYTES = OVERHEAD + 3 * Long.BYTES;
@@ -51,7 +60,11 @@ public record Mutations(Bytes bytes) {
     }
   }
 
-  /** Jackson reads mutations with this method, so that no malformed ones get in. */
+  /**
+   * Returns the mutations that are serialized in {@code bytes}, after checking that they are
+   * well-formed. Jackson deserializes mutations with this method, so that malformed input is
+   * rejected.
+   */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   public static Mutations parse(Bytes bytes) {
     return new Mutations(bytes).requireWellFormed();
@@ -67,7 +80,7 @@ public record Mutations(Bytes bytes) {
     return builder(256);
   }
 
-  /** A builder that has room for so many bytes before it grows. */
+  /** Returns a builder with an initial capacity of {@code bytes} bytes. */
   public static Builder builder(int bytes) {
     return new Builder(bytes);
   }
@@ -77,7 +90,7 @@ public record Mutations(Bytes bytes) {
     return bytes.size();
   }
 
-  /** The number of puts, deletes and stamps. */
+  /** Returns the total number of puts, deletes and write markers. */
   public int count() {
     var count = 0;
     for (var buffer = bytes.buffer(); buffer.hasRemaining(); count++) {
@@ -87,7 +100,9 @@ public record Mutations(Bytes bytes) {
     return count;
   }
 
-  /** Passes each mutation to {@code put} or {@code delete}. */
+  /**
+   * Passes each mutation, in order, to {@code put} or {@code delete}. Write markers are skipped.
+   */
   public void forEach(BiConsumer<byte[], byte[]> put, Consumer<byte[]> delete) {
     var buffer = bytes.buffer();
     while (buffer.hasRemaining()) {
@@ -107,7 +122,9 @@ public record Mutations(Bytes bytes) {
   }
 
   /**
-   * @throws IllegalArgumentException if a length does not fit the bytes
+   * Checks that the lengths in the serialized form are consistent, and returns this object.
+   *
+   * @throws IllegalArgumentException if a length is invalid or exceeds the remaining bytes
    */
   public Mutations requireWellFormed() {
     var buffer = bytes.buffer();
@@ -128,12 +145,15 @@ public record Mutations(Bytes bytes) {
     return valueLength == WRITE_MARKER ? WriteMarker.BYTES - OVERHEAD : Math.max(0, valueLength);
   }
 
-  /** The stamps of the writes that end here, in ascending order. */
+  /** Returns the write markers of the writes that end in these mutations, in ascending order. */
   public List<WriteMarker> writeMarkers() {
     return List.copyOf(writeMarkersByEnd().values());
   }
 
-  /** The beginning, up to the end of the last write that has no offset above {@code offset}. */
+  /**
+   * Returns the prefix of these mutations that ends with the last write whose offsets are all at or
+   * below {@code offset}. The result is empty if there is no such write.
+   */
   public Mutations through(long offset) {
     var writeMarkers = writeMarkersByEnd();
     writeMarkers.values().removeIf(writeMarker -> writeMarker.last() > offset);
@@ -161,7 +181,7 @@ public record Mutations(Bytes bytes) {
     return bytes.toString();
   }
 
-  /** Collects mutations. Keys and values are copied. */
+  /** Builds {@link Mutations}. The builder copies the keys and values that are passed to it. */
   public static final class Builder {
     private ByteBuffer buffer;
 

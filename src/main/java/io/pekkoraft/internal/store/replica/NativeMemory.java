@@ -8,33 +8,49 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Decides how much memory RocksDB gets outside the heap. A share of the heap alone may not fit:
- * with a heap of 75 %, a container of 2 GiB leaves 512 MiB, of which the JVM needs most.
+ * Decides how much native (off-heap) memory RocksDB may use, and warns if the process may not fit
+ * in its memory limit.
  *
- * @param limit the bytes of the container, or else of the machine
- * @param heap the largest size of the heap, in bytes
+ * <p>A budget that is derived from the heap size alone may be too large. For example, if the heap
+ * takes 75% of a 2 GiB container, only 512 MiB remain, and the JVM itself needs most of that.
+ *
+ * @param limit the memory limit of the container, or the memory of the machine if there is no such
+ *     limit, in bytes
+ * @param heap the maximum heap size, in bytes
  */
 record NativeMemory(long limit, long heap) {
   private static final long MIB = 1 << 20;
   private static final long MIN_BYTES = 16 * MIB;
 
-  /** For classes, compiled code, stacks and network buffers. */
+  /**
+   * The estimated memory that the JVM needs outside the heap for classes, compiled code, thread
+   * stacks and network buffers.
+   */
   private static final long JVM_BYTES = 320 * MIB;
 
-  /** The tables of the garbage collector take about the heap divided by this number. */
+  /**
+   * The divisor for estimating the native memory of the garbage collector, whose data structures
+   * use about 1/20 of the heap size.
+   */
   private static final int COLLECTOR_DIVISOR = 20;
 
-  /** Compactions and the freed memory that malloc keeps can take as much as the caches. */
+  /**
+   * The ratio of RocksDB's estimated total memory to its configured memory. Compactions, and freed
+   * memory that malloc does not return, can use as much memory as the caches themselves.
+   */
   private static final int OVERHEAD_FACTOR = 2;
 
-  /** Without a limit if the JVM does not tell it. */
+  /**
+   * Returns the memory limit and the heap size of this process. If the JVM does not report a limit,
+   * the limit is {@code Long.MAX_VALUE}.
+   */
   static NativeMemory ofThisProcess() {
     var limit = Long.MAX_VALUE;
     var heap = Runtime.getRuntime().maxMemory();
     try {
       limit = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
       var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-      // With some collectors, maxMemory() leaves a survivor space out.
+      // Prefer the JVM option, because with some collectors maxMemory() excludes a survivor space.
       heap = Long.parseLong(jvm.getVMOption("MaxHeapSize").getValue());
       var maxRam = jvm.getVMOption("MaxRAM");
       if (maxRam.getOrigin() != VMOption.Origin.DEFAULT
@@ -42,14 +58,19 @@ record NativeMemory(long limit, long heap) {
         limit = Math.min(limit, Long.parseLong(maxRam.getValue()));
       }
     } catch (RuntimeException | LinkageError | InternalError e) {
-      // It is not HotSpot, lacks the module jdk.management, or can't read its cgroup.
+      // Keep the values found so far. The JVM is not HotSpot, does not have the jdk.management
+      // module, or cannot read its cgroup.
     }
     return new NativeMemory(limit, heap);
   }
 
   /**
-   * @param budget the bytes of {@code pekko-raft.memory-budget}
-   * @param isAuto false if the operator has chosen the budget, which is then not reduced
+   * Returns the number of bytes that RocksDB may use for its caches and write buffers, which is at
+   * least 16 MiB.
+   *
+   * @param budget the value of {@code pekko-raft.memory-budget}, in bytes
+   * @param isAuto true if the budget was computed automatically, in which case it is reduced to fit
+   *     the memory limit. A budget that the operator has set is not reduced
    */
   long bytesFor(long budget, boolean isAuto) {
     var fitting = (limit - neededWith(0)) / OVERHEAD_FACTOR;
@@ -60,7 +81,10 @@ record NativeMemory(long limit, long heap) {
     return heap + heap / COLLECTOR_DIVISOR + JVM_BYTES + OVERHEAD_FACTOR * bytes;
   }
 
-  /** What to change if the process does not fit its limit when RocksDB gets so many bytes. */
+  /**
+   * Returns a warning that tells the operator what to change if the process may exceed its memory
+   * limit when RocksDB is given {@code bytes} bytes. Returns empty if the process fits.
+   */
   Optional<String> warning(long bytes) {
     var missing = neededWith(bytes) - limit;
     if (missing <= 0) {

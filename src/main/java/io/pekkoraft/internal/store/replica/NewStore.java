@@ -16,10 +16,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * The database of a replica for a node that has never run, while a restore or a standby fills it.
- * It may lie in any directory on the node's disk, and gets its ids only at the end.
+ * The database of a replica that is being prepared for a node that has never run. A restore, or a
+ * standby (a restore that keeps following the archive), fills the database and then turns it into a
+ * replica with {@link #adoptAs}. Until then, the database can be in any directory on the node's
+ * disk, and does not have its final group id and peer id.
  *
- * <p>Thread-safe. The methods block, and throw a {@link StorageEngine.Failure} if the disk fails.
+ * <p>This class is thread-safe. The methods block, and throw a {@link StorageEngine.Failure} if the
+ * disk fails.
  */
 public final class NewStore implements AutoCloseable {
   private static final long POLL_NANOS = Duration.ofMillis(10).toNanos();
@@ -27,11 +30,17 @@ public final class NewStore implements AutoCloseable {
   private final StoreFiles files;
   private final Path directory;
 
-  /** Guarded by the monitor, except for its engine. */
+  /**
+   * The open database. It is guarded by this object's monitor, except for its storage engine, which
+   * is thread-safe.
+   */
   private final ReplicaDatabase database;
 
   /**
-   * @param directory has the files of a {@link Checkpoint}, those of an earlier run, or none
+   * Opens or creates the database, and deletes any retained batches in it.
+   *
+   * @param directory a directory that contains the files of a {@link Checkpoint}, the files of an
+   *     earlier {@code NewStore}, or no files
    */
   public NewStore(StoreFiles files, Path directory) {
     this.files = files;
@@ -40,7 +49,8 @@ public final class NewStore implements AutoCloseable {
     try {
       database.release(Long.MAX_VALUE);
       if (database.record().equals(StoredReplica.NONE)) {
-        // A table is durable at once, and without a record it would count as damage.
+        // Write and flush the replica record first. An ingested table file is durable immediately,
+        // and a database with data but no record is considered corrupt.
         database.replace(StoredReplica.NONE);
         flush();
       }
@@ -50,7 +60,10 @@ public final class NewStore implements AutoCloseable {
     }
   }
 
-  /** The state of each new replica of a group. All its data counts as its first batch. */
+  /**
+   * Returns the fence (the Raft state) with which every restored replica of a new group starts. All
+   * restored data counts as the group's first batch.
+   */
   public static Fence fenceOf(GroupId group) {
     return new Fence(0, 1, group.value(), List.of());
   }
@@ -59,12 +72,15 @@ public final class NewStore implements AutoCloseable {
     return database.record();
   }
 
-  /** Changes the data atomically. */
+  /** Applies the mutations atomically, without changing the recorded batch position. */
   public synchronized void write(Mutations mutations) {
     write(mutations, stored().position());
   }
 
-  /** Like {@link #write(Mutations)}, and records in the same write how far the data has got. */
+  /**
+   * Applies the mutations, and records {@code after} as the database's batch position in the same
+   * atomic write.
+   */
   public synchronized void write(Mutations mutations, BatchPosition after) {
     var fence = new Fence(0, after.batch(), after.digest(), List.of());
     var batch = new ReplicaDatabase.Batch(GroupId.of(after.group()), fence, mutations);
@@ -80,6 +96,8 @@ public final class NewStore implements AutoCloseable {
   }
 
   /**
+   * Runs {@code reader} on a consistent view of the current data, and returns its result.
+   *
    * @throws StoreException if the disk fails
    */
   public <T> T read(Function<ReadHandle, T> reader) {
@@ -88,7 +106,10 @@ public final class NewStore implements AutoCloseable {
     }
   }
 
-  /** See {@link PinnedHandle#page}. */
+  /**
+   * Reads consecutive keys and values, starting at {@code from}, until the page has reached {@code
+   * maxBytes}. See {@link PinnedHandle#page}.
+   */
   public PinnedHandle.Page page(Bytes from, int maxBytes) {
     var page = new PinnedHandle.PageBuilder(from.toArray(), maxBytes);
     try (var handle = handle()) {
@@ -103,13 +124,16 @@ public final class NewStore implements AutoCloseable {
     return page.build();
   }
 
-  /** See {@link StorageEngine#tables}. It also verifies the files that list the tables. */
+  /**
+   * Verifies the metadata files that list the database's table files, and then returns the table
+   * files. See {@link StorageEngine#tables}.
+   */
   public List<StoredFile> verifiedTableList() {
     engine().verifyManifest();
     return engine().tables();
   }
 
-  /** See {@link StorageEngine#verify(StoredFile)}. */
+  /** Verifies the checksum of a table file. See {@link StorageEngine#verify(StoredFile)}. */
   public void verify(StoredFile table) {
     engine().verify(table);
   }
@@ -120,8 +144,11 @@ public final class NewStore implements AutoCloseable {
   }
 
   /**
-   * Removes the data that is deleted by now from the files, and then its erasure mark. That takes
-   * long, but writes go on, and {@link #close} ends it with an exception. One at a time.
+   * Rewrites the database's files without the data that has been deleted so far, and then updates
+   * the {@link ErasureMark} so that it covers only later deletions.
+   *
+   * <p>This method takes a long time, but other threads can continue to write. A call to {@link
+   * #close} aborts it with an exception. Only one call may run at a time.
    */
   public void eraseDeleted() {
     synchronized (this) {
@@ -142,8 +169,10 @@ public final class NewStore implements AutoCloseable {
   }
 
   /**
-   * Closes the database, and durably makes it the replica of a peer in a new group. It keeps its
-   * erasure mark. The directory must be on the file system of the data directory.
+   * Closes the database, and durably moves it into a data directory as the replica of a peer in a
+   * new group. The database keeps its {@link ErasureMark}, so a pending erasure is not forgotten.
+   * The database must be on the same file system as the data directory, because it is moved by
+   * renaming.
    */
   public synchronized void adoptAs(Path dataDirectory, String group, PeerId peer, GroupId id) {
     database.replace(stored().at(id, fenceOf(id)).withCopy(false));

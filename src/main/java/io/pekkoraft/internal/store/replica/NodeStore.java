@@ -24,9 +24,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * The event store of a node: the directory {@code state}, with one {@link Replica} for each event
- * group that the node hosts. The replicas share only memory, threads and disk space, so this class
- * has no lock. Thread-safe.
+ * The part of the event store that is on this node: the {@code state} directory within the data
+ * directory, with one {@link Replica} for each event group that the node hosts. An event group is a
+ * Raft group that stores a share of the entities. Peers, readers and background jobs, such as
+ * backups, the scrub (the background check for corrupt data) and the erasure of deleted data, find
+ * the local replicas through this extension.
+ *
+ * <p>This class is thread-safe. It needs no lock of its own, because the replicas share only
+ * memory, threads and disk space.
  */
 public final class NodeStore implements Extension, AutoCloseable {
   private static final ExtensionKey<NodeStore> ID =
@@ -48,16 +53,22 @@ public final class NodeStore implements Extension, AutoCloseable {
   private final boolean isTemporary;
   private volatile ReplicaCopier copier = ReplicaCopier.NONE;
 
-  /** By name. A replica stays when its data is erased, because readers may refer to it. */
+  /**
+   * The replicas by name ({@code group/peer}). A replica stays in the map after its data has been
+   * deleted, because readers may still refer to it.
+   */
   private final Map<String, Replica> replicas = new ConcurrentSkipListMap<>();
 
   /**
-   * The threads, limits and clock of a store.
+   * The threads, limits and clock that a {@link NodeStore} uses.
    *
-   * @param writer writes the queued batches
-   * @param readers runs the reads of each workload
-   * @param maxQueuedBytes the size of the queued batches at which peers pause applying
-   * @param spareBytes the free bytes of the disk beyond its reserve; must not block
+   * @param writer the executor that writes queued batches to the replicas' databases
+   * @param readers returns the executor for the reads of each workload
+   * @param maxQueuedBytes the size limit for batches that are waiting to be written, which is
+   *     divided among the replicas. A peer pauses applying entries when its replica has reached its
+   *     share
+   * @param spareBytes returns the free disk space in bytes, minus the reserve ({@code
+   *     min-free-space}). It must not block
    */
   public record Environment(
       Executor writer,
@@ -66,14 +77,20 @@ public final class NodeStore implements Extension, AutoCloseable {
       LongSupplier spareBytes,
       SystemClock clock) {
 
-    /** An environment without limits. */
+    /**
+     * Returns an environment that runs all work on one executor, and has no memory or disk space
+     * limits.
+     */
     public static Environment on(Executor executor) {
       return new Environment(
           executor, workload -> executor, Long.MAX_VALUE, () -> Long.MAX_VALUE, SystemClock.JDK);
     }
   }
 
-  /** Gives an actor system another store than RocksDB, such as that of a simulated disk. */
+  /**
+   * An actor system setup that replaces the default RocksDB store with another store, such as a
+   * store on a simulated disk.
+   */
   public static final class Provided extends Setup {
     private final Supplier<NodeStore> store;
 
@@ -83,10 +100,10 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Does not block.
+   * Creates a store without opening its databases. This constructor does not block.
    *
-   * @param files are closed with this store
-   * @param directory the directory {@code state} in the data directory
+   * @param files the access to the disk, which is closed when this store is closed
+   * @param directory the {@code state} directory within the data directory
    */
   public NodeStore(StoreFiles files, Path directory, Environment environment) {
     this(files, directory, environment, /* isTemporary= */ false);
@@ -108,31 +125,35 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * The store of an actor system. It is closed when the actor system terminates.
+   * Returns the store of an actor system, and creates it on first use. The store is closed when the
+   * actor system terminates.
    *
-   * @throws IllegalStateException if the application lacks the dependency on RocksDB
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static NodeStore get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
-  /** The store of an actor system, if it has been used. */
+  /** Returns the store of an actor system, or empty if the store has not been created. */
   public static Optional<NodeStore> ifUsed(ActorSystem<?> system) {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
   }
 
   /**
-   * Opens all replicas now, so that errors reach the caller. Blocks.
+   * Locks the store's directory and opens all replicas immediately instead of on first use, so that
+   * errors are reported to the caller. This method blocks.
    *
-   * @throws StoreException if one cannot be opened
+   * @throws StoreException if the directory cannot be locked or a replica cannot be opened
    */
   public void open() {
     StoreException.translating(() -> files().claim(directory()));
     replicas().forEach(Replica::stored);
   }
 
-  /** False if the data ends with the actor system, like a journal in memory. */
+  /**
+   * Returns true if the data outlives the actor system. Returns false for a temporary store, which
+   * is used together with an in-memory journal.
+   */
   public boolean hasFiles() {
     return !isTemporary;
   }
@@ -146,8 +167,8 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Deletes the restored data that a killed node of version 0.3.0 may have left. No erasure visits
-   * that directory.
+   * Deletes the {@code archive-scratch} directory, in which a node of version 0.3.0 may have left
+   * restored data when it was killed. The erasure of deleted data does not cover that directory.
    */
   public void deleteFormerScratchSpace() {
     files().delete(directory().resolveSibling("archive-scratch"));
@@ -161,19 +182,28 @@ public final class NodeStore implements Extension, AutoCloseable {
     return shared.quarantine();
   }
 
-  /** Does not block, and creates no file. */
+  /**
+   * Returns the object that represents a replica on this node, whether or not the replica has any
+   * data. This method does not block and creates no files.
+   */
   public Replica replica(String group, PeerId peer) {
     return replicas.computeIfAbsent(group + "/" + peer, name -> new Replica(group, peer, shared));
   }
 
-  /** The replica of a group whose peer runs on this node and has not failed. Does not block. */
+  /**
+   * Returns this node's replica of a group, or empty unless the replica's peer is running and has
+   * not failed. This method does not block.
+   */
   public Optional<Replica> runningReplicaOf(String group) {
     return replicas.values().stream()
         .filter(replica -> replica.group().equals(group) && replica.isRunning())
         .findFirst();
   }
 
-  /** The replicas that have a directory or a peer, by name. Blocks. */
+  /**
+   * Returns the replicas that have a directory on disk or an attached peer, sorted by name. This
+   * method blocks.
+   */
   public List<Replica> replicas() {
     var onDisk =
         StoreException.translating(
@@ -181,7 +211,10 @@ public final class NodeStore implements Extension, AutoCloseable {
     return replicas.values().stream().filter(it -> it.isAttached() || onDisk.contains(it)).toList();
   }
 
-  /** The names of the replicas that have data or an unfinished copy, or can't tell. Blocks. */
+  /**
+   * Returns the names of the replicas that may have data: the replicas that have stored a batch,
+   * have an unfinished copy from another node, or cannot be opened. This method blocks.
+   */
   public Set<String> replicaNames() {
     return replicas().stream()
         .filter(NodeStore::mayHaveData)
@@ -197,7 +230,12 @@ public final class NodeStore implements Extension, AutoCloseable {
     }
   }
 
-  /** About what the scrub counts for the files, and for comparing so many replicas. Blocks. */
+  /**
+   * Estimates the number of bytes that the scrub's throttle counts for one full pass, in which the
+   * scrub verifies all files and compares the data between replicas. This method blocks.
+   *
+   * @param compared the number of replicas of each group whose data is compared
+   */
   public long scrubBytes(int compared) {
     return replicas().stream()
         .map(replica -> replica.files().size())
@@ -208,7 +246,10 @@ public final class NodeStore implements Extension, AutoCloseable {
         .sum();
   }
 
-  /** Empty if all deletions that the peers have applied are erased. Blocks. */
+  /**
+   * Returns a summary of the deleted data that may still be in this node's files, or empty if the
+   * data of all deletions that the peers have applied has been erased. This method blocks.
+   */
   public Optional<PendingErasure> pendingErasure() {
     var ofReplicas = replicas().stream().flatMap(replica -> replica.pendingErasure().stream());
     return Stream.concat(ofReplicas, StoreException.translating(dropped::pending).stream())
@@ -216,15 +257,20 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * What the scrub has saved last. Blocks.
+   * Returns the position that the scrub last saved with {@link #saveScrubPosition}, or empty if no
+   * position is saved. This method blocks.
    *
-   * @throws StorageEngine.Failure if it can't be read
+   * @throws StorageEngine.Failure if the file cannot be read
    */
   public Optional<byte[]> readScrubPosition() {
     return files().readChecked(directory().resolve(SCRUB));
   }
 
-  /** Durably replaces that, or else deletes it, since it may have a deleted key. Blocks. */
+  /**
+   * Durably replaces the saved position of the scrub. If the new position cannot be written, for
+   * example because the disk is full, the old position is deleted, because it may contain a deleted
+   * key that must be erased. This method blocks.
+   */
   public void saveScrubPosition(byte[] content) {
     try {
       files().writeChecked(directory().resolve(SCRUB), content);
@@ -240,56 +286,81 @@ public final class NodeStore implements Extension, AutoCloseable {
     return dropped;
   }
 
-  /** See {@link Replica#pin}. */
+  /** Opens a read handle on the current data of a replica. See {@link Replica#pin}. */
   public PinnedHandle pin(String group, PeerId peer) {
     return replica(group, peer).pin();
   }
 
-  /** See {@link Replica#pinAndRecord}. */
+  /**
+   * Opens a read handle on the current data of a replica that also records later batches. See
+   * {@link Replica#pinAndRecord}.
+   */
   public PinnedHandle pinAndRecord(String group, PeerId peer) {
     return replica(group, peer).pinAndRecord();
   }
 
-  /** The size of the retained batches of all replicas. Does not block. */
+  /**
+   * Returns the total size, in bytes, of the batches that the replicas retain for the archive and
+   * for checkpoints (see {@link RetainedBatches}). This method does not block.
+   */
   public long retainedBytes() {
     return replicas.values().stream().mapToLong(Replica::retainedBytes).sum();
   }
 
-  /** Whether the disk has less free space than its reserve. */
+  /** Returns true if the disk has less free space than the reserve ({@code min-free-space}). */
   public boolean isDiskFull() {
     return spareBytes() < 0;
   }
 
-  /** The free bytes of the disk beyond its reserve. */
+  /**
+   * Returns the free disk space in bytes, minus the reserve ({@code min-free-space}). The result is
+   * negative if the disk is nearly full.
+   */
   public long spareBytes() {
     return shared.environment().spareBytes().getAsLong();
   }
 
-  /** See {@link ReplicaFiles#diskBytes}. */
+  /**
+   * Returns the approximate disk space, in bytes, that the data of a replica uses. See {@link
+   * ReplicaFiles#diskBytes}.
+   */
   public long sizeOf(String group, PeerId peer) {
     return replica(group, peer).files().diskBytes();
   }
 
   /**
-   * Retains batches for the archive. Call it before the store opens, which otherwise drops them.
+   * Makes the replicas retain their batches until the archive (the continuous backup) has stored
+   * them. Call this method before the store is opened, because otherwise the store deletes the
+   * batches that were retained before the restart.
    *
-   * @param maxBytes for all replicas together
+   * @param maxBytes the size limit of the batches that are retained for the archive, for all
+   *     replicas together
    */
   public void keepBacklog(long maxBytes) {
     shared.limits().keepForArchive(maxBytes);
   }
 
-  /** Call it before the peers start. */
+  /**
+   * Sets the service that copies the data of replicas from other nodes. Call this method before the
+   * peers start.
+   */
   public void copyWith(ReplicaCopier newCopier) {
     copier = newCopier;
   }
 
-  /** See {@link Replica#position}. */
+  /**
+   * Returns the position of the last batch that a peer has applied, or empty if the peer is not
+   * running on this node. See {@link Replica#position}.
+   */
   public Optional<BatchPosition> position(String group, PeerId peer) {
     return replica(group, peer).position();
   }
 
-  /** See {@link Replica#batchesAfter}. The position says which replica is meant. */
+  /**
+   * Returns a page of the retained batches that follow a position. The group id in the position
+   * selects the replica. The page is empty if no replica on this node retains the next batch. See
+   * {@link Replica#batchesAfter}.
+   */
   public RetainedBatches.Page backlog(BatchPosition after, int maxBytes) {
     return replicas.values().stream()
         .filter(replica -> replica.isOfGroup(after))
@@ -299,17 +370,24 @@ public final class NodeStore implements Extension, AutoCloseable {
         .orElseGet(() -> new RetainedBatches.Page(List.of(), after.digest()));
   }
 
-  /** Releases the batches up to these positions, which the archive has. Blocks. */
+  /**
+   * Reports the position up to which the archive has stored each group, so that the replicas can
+   * delete the retained batches up to there unless a checkpoint still needs them. This method
+   * blocks.
+   */
   public void release(List<BatchPosition> archived) {
     replicas.values().forEach(replica -> replica.releaseArchived(archived));
   }
 
-  /** Durably deletes the data of a replica whose peer has stopped. Blocks. */
+  /** Durably deletes the data of a replica whose peer has stopped. This method blocks. */
   public void erase(String group, PeerId peer) {
     replica(group, peer).erase();
   }
 
-  /** Frees the disk space of deleted data, if that is due. For one thread at a time. Blocks. */
+  /**
+   * Frees the disk space of deleted data if {@link SpaceReclaimer} decides that this is due. Only
+   * one thread may call this method at a time. This method blocks.
+   */
   public void reclaimSpace() {
     reclaimer.reclaim(replicas.values());
   }

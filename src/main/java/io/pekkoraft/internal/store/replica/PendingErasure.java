@@ -5,13 +5,17 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Describes the deleted data that may still be in the files of a node.
+ * Summarizes the deleted data that may still be in the files of a node. Deleting a key only hides
+ * its value, so the node must rewrite its files within a deadline (an <em>erasure</em>). The node
+ * uses this summary to decide when the next erasure is due. The summary combines the {@link
+ * ErasureMark} of each replica with the marker files of {@link DroppedReplicas}.
  *
- * @param since the time of the oldest deletion that the node knows
- * @param latestMark the latest of the marks of the replicas. If it is in the future, a deletion has
- *     an unknown age
- * @param hasDroppedReplica whether a replica was removed, or replaced by a copy. It may have missed
- *     older deletions
+ * @param since the time of the oldest known deletion that has not been erased
+ * @param latestMark the latest time in any of the combined marks. If this time is in the future,
+ *     the age of at least one deletion is unknown
+ * @param hasDroppedReplica true if the database of a replica was removed, replaced by a copy from
+ *     another node, or quarantined. That database may have missed deletions that are older than
+ *     {@code since}
  */
 public record PendingErasure(Instant since, Instant latestMark, boolean hasDroppedReplica) {
   static PendingErasure at(Instant deletion) {

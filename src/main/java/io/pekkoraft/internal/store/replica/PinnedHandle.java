@@ -13,52 +13,70 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The data of a replica after one batch, to be read in pages by the scrub. While it is open, the
- * engine keeps the values that later batches replace, and an erasure waits. Its reads fail once the
- * replica is removed, or replaced by a copy. Thread-safe.
+ * A long-lived read handle on the data of a replica as of one batch. The scrub (the background
+ * check for corrupt data) reads it page by page to compare the replicas of a group.
  *
- * <p>A read handle may also <em>record</em> the batches that are stored after it. It can then be
- * read at any of them, so replicas can be compared at the same batch while no write waits.
+ * <p>While the handle is open, the storage engine keeps the values that later batches overwrite or
+ * delete, so the erasure of deleted data has to wait. Reads fail once the replica has been removed
+ * or replaced by a copy from another node.
  *
- * <p>The monitor of a handle is held during its reads. So {@link #record}, which runs under the
- * lock of the {@link Replica}, must not take it.
+ * <p>A handle can also <em>record</em> the batches that are stored after it was opened. It can then
+ * be read as of any recorded batch, so replicas can be compared at the same batch without pausing
+ * writes. For example, if two replicas were pinned at batches 100 and 103, the first replica merges
+ * its recorded batches 101 to 103 into what it reads.
+ *
+ * <p>This class is thread-safe. The handle's monitor is held while a page is read, so {@link
+ * #record}, which runs under the lock of the {@link Replica}, must not acquire the monitor.
  */
 public final class PinnedHandle implements AutoCloseable {
-  /** With its last value, a page fits the smallest {@code max-frame-size}. */
+  /**
+   * The size limit of a page, in bytes. The last value of a page may exceed the limit, so the limit
+   * is low enough for the page to fit in the smallest allowed {@code max-frame-size} even then.
+   */
   public static final int PAGE_BYTES = 256 << 10;
 
-  /** The read handle stops recording there, and a comparison at a later batch is repeated. */
+  /**
+   * The total size of the recorded batches at which a handle stops recording. A comparison that
+   * needs a later batch fails and has to be repeated.
+   */
   private static final long MAX_RECORDED_BYTES = 16 << 20;
 
-  /** Reading a key takes about as long as reading so many more bytes. */
+  /**
+   * The cost of reading one key, expressed as the number of additional bytes that could be read in
+   * about the same time.
+   */
   static final int KEY_COST = 256;
 
   private final ReplicaBinding source;
   private final ReplicaHandle handle;
   private final List<Mutations> recorded = Collections.synchronizedList(new ArrayList<>());
 
-  /** Guarded by the lock of the replica. */
+  /** The total size of the recorded batches, in bytes. Guarded by the lock of the replica. */
   private long recordedBytes;
 
   private volatile boolean isClosed;
 
   /**
-   * Consecutive keys with their values.
+   * A page of consecutive keys with their values.
    *
-   * @param puts at least one key, even if that exceeds the limit; none after the last key
-   * @param nextKey where the next page begins: the smallest key after those of this page
+   * @param puts the keys and values. A page has at least one key, even if that key exceeds the size
+   *     limit, and is empty only if there are no more keys
+   * @param nextKey the key at which the next page starts, which is the smallest possible key after
+   *     the keys of this page
    */
   public record Page(Mutations puts, Bytes nextKey) {}
 
   /**
-   * Describes a page. Equal data has equal digests.
+   * A summary of a range of keys and values, which replicas exchange in order to compare their
+   * data. Equal data has equal digests.
    *
-   * @param cost its bytes, and an allowance for each key
-   * @param nextKey where the next page begins; empty at the end of the data
+   * @param cost the effort of reading the range: its size in bytes, plus {@link #KEY_COST} for each
+   *     key
+   * @param nextKey the key at which the next range starts, or empty at the end of the data
    */
   public record Digest(int checksum, int cost, Optional<Bytes> nextKey) {}
 
-  /** Adds up the {@link Digest} of consecutive pages. Not thread-safe. */
+  /** Computes one {@link Digest} over consecutive pages. This class is not thread-safe. */
   public static final class DigestBuilder {
     private final Checksum checksum = new Checksum();
     private int size;
@@ -71,7 +89,7 @@ public final class PinnedHandle implements AutoCloseable {
       keys += page.puts().count();
     }
 
-    /** Of all pages, in bytes. */
+    /** Returns the total size of the pages added so far, in bytes. */
     public int size() {
       return size;
     }
@@ -86,7 +104,9 @@ public final class PinnedHandle implements AutoCloseable {
     this.handle = handle;
   }
 
-  /** See {@link Replica#databaseNumber}. */
+  /**
+   * Returns the number of the database that this handle reads. See {@link Replica#databaseNumber}.
+   */
   public long databaseNumber() {
     return handle.databaseNumber();
   }
@@ -99,29 +119,39 @@ public final class PinnedHandle implements AutoCloseable {
     return handle.stored().group();
   }
 
-  /** See {@link StoredReplica#isCopy}. */
+  /**
+   * Returns true if the data was copied from another replica and has not yet been confirmed by the
+   * scrub. See {@link StoredReplica#isCopy}.
+   */
   public boolean isCopy() {
     return handle.stored().isCopy();
   }
 
-  /** The last batch at the time of pinning. */
+  /** Returns the number of the last batch that had been stored when this handle was opened. */
   public long lastBatch() {
     return handle.lastBatch();
   }
 
-  /** The value of a key at the time of pinning. Blocks. */
+  /** Returns the value that a key had when this handle was opened. This method blocks. */
   public Optional<byte[]> get(byte[] key) {
     return handle.get(key);
   }
 
-  /** The greatest key below {@code key} at the time of pinning; empty if there is none. Blocks. */
+  /**
+   * Returns the greatest key below {@code key} that existed when this handle was opened, or zero
+   * bytes if there was no such key. This method blocks.
+   */
   public Bytes lastKeyBefore(byte[] key) {
     var found = new ArrayList<Bytes>();
     handle.scanBackward(new byte[0], key, (last, value) -> !found.add(Bytes.wrap(last)));
     return found.isEmpty() ? Bytes.EMPTY : found.get(0);
   }
 
-  /** Ignores the batches of other replicas and other runs, and all after a gap. */
+  /**
+   * Records a batch that the replica is storing. The batch is ignored if it comes from another
+   * replica or from another run of the peer, if it does not directly follow the last recorded
+   * batch, or if {@link #MAX_RECORDED_BYTES} has been reached.
+   */
   void record(BatchQueue.Queued batch) {
     if (batch.source() == source
         && batch.fence().lastBatch() == lastBatch() + recorded.size() + 1
@@ -131,14 +161,18 @@ public final class PinnedHandle implements AutoCloseable {
     }
   }
 
-  /** See {@link ReplicaStore#whenStored}. */
+  /**
+   * Returns a future that completes once the replica has stored {@code batch}. See {@link
+   * ReplicaStore#whenStored}.
+   */
   public CompletableFuture<Long> whenStored(long batch) {
     return source.replica().whenStored(batch);
   }
 
   /**
-   * Reads from a key on until the page has {@code maxBytes}, without displacing cached data.
-   * Blocks.
+   * Reads consecutive keys and values, starting at {@code from}, until the page has reached {@code
+   * maxBytes} or there are no more keys. The read does not evict other data from the cache. This
+   * method blocks.
    *
    * @throws StoreException if the disk fails
    */
@@ -147,10 +181,12 @@ public final class PinnedHandle implements AutoCloseable {
   }
 
   /**
-   * Like {@link #page}, but describes the page, as it was after {@code batch}. It holds only {@link
-   * #PAGE_BYTES} in memory at a time.
+   * Returns the digest of up to about {@code maxBytes} of keys and values, starting at {@code
+   * from}, as they were after {@code batch}. The method holds only about {@link #PAGE_BYTES} of
+   * this data in memory at a time.
    *
-   * @throws StoreException if that batch was not recorded, or the disk fails
+   * @throws StoreException if {@code batch} is neither the handle's last batch nor a recorded
+   *     batch, or if the disk fails
    */
   public Digest digest(long batch, Bytes from, int maxBytes) {
     var digest = new DigestBuilder();
@@ -165,9 +201,9 @@ public final class PinnedHandle implements AutoCloseable {
   }
 
   /**
-   * Merges the recorded changes into the keys of the read handle. Only the merged keys count
-   * towards the limit, so replicas that were pinned at different batches end their pages at the
-   * same key.
+   * Reads a page as of {@code batch} by merging the recorded changes into the pinned data. Only the
+   * merged keys and values count toward the size limit, so replicas that were pinned at different
+   * batches end their pages at the same key.
    */
   private synchronized PageBuilder read(long batch, Bytes from, int maxBytes) {
     if (isClosed) {
@@ -183,7 +219,8 @@ public final class PinnedHandle implements AutoCloseable {
           if (changes.floorKey(key) == null) {
             page.add(key, value);
           } else {
-            changes.putIfAbsent(key, Optional.of(value)); // A recorded change is newer.
+            // A recorded change to this key is newer than the pinned value, so it takes precedence.
+            changes.putIfAbsent(key, Optional.of(value));
             page.takeAll(changes.headMap(key, true));
           }
           return !page.isFull();
@@ -192,7 +229,10 @@ public final class PinnedHandle implements AutoCloseable {
     return page;
   }
 
-  /** A deleted key has an empty value. */
+  /**
+   * Returns the combined changes of the recorded batches up to and including {@code batch}, sorted
+   * by key. A deleted key maps to an empty {@code Optional}.
+   */
   private NavigableMap<byte[], Optional<byte[]>> changesThrough(long batch) {
     if (batch < lastBatch() || batch > lastBatch() + recorded.size()) {
       throw new StoreException(source.replica().name() + " has not recorded batch " + batch + ".");
@@ -221,7 +261,7 @@ public final class PinnedHandle implements AutoCloseable {
     private byte[] lastKey;
 
     PageBuilder(byte[] from, int maxBytes) {
-      // The last value exceeds the limit.
+      // Reserve some extra capacity, because the last value of a page may exceed the limit.
       this.puts = Mutations.builder(Math.min(maxBytes, PAGE_BYTES) / 16 * 17);
       this.lastKey = from;
       this.maxBytes = maxBytes;

@@ -14,20 +14,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The damaged databases of a node, which their replicas have moved aside to continue with an empty
- * one. The peer keeps its log and votes, finds that its snapshot lacks the data, and gets a copy.
- * Nothing is deleted at that point: the other nodes may be damaged too.
+ * Manages the damaged databases that the replicas of a node have moved aside.
  *
- * <p>A database that was only outvoted has valid checksums, and may be right. It stays until it is
- * released, by an operator or by an erasure. Thread-safe, since the directories are all its state.
- * The methods block, and throw a {@link StorageEngine.Failure} if the disk fails.
+ * <p>When a replica finds that its database is damaged, it renames the database's directory and
+ * continues with an empty database. The peer keeps its Raft log and its votes, detects that the
+ * data covered by its snapshot is missing, and copies the data from another node. The damaged files
+ * are not deleted at that point, because the other replicas may be damaged too. They are deleted
+ * later, once the group has a quorum of healthy replicas.
+ *
+ * <p>A database is <em>outvoted</em> if the scrub (the background check for corrupt data) found
+ * that its data differs from the majority of the replicas. Such a database has valid checksums and
+ * may be the correct one. It is therefore kept until it is <em>released</em>, either by an operator
+ * or by an erasure, which must remove deleted data from all files of the node.
+ *
+ * <p>This class is thread-safe, because it keeps its state in the directories. The methods block,
+ * and throw a {@link StorageEngine.Failure} if the disk fails.
  */
 public final class Quarantine {
   private static final Logger LOG = LoggerFactory.getLogger(Quarantine.class);
   private static final String OUTVOTED = "OUTVOTED";
   private static final String GUIDE = "\"The event store is damaged\" in docs/operations/disks.md";
 
-  /** The copies are as large as the files that they replace, and compactions need space too. */
+  /**
+   * The spare disk space that is needed to copy the quarantined replicas from other nodes, as a
+   * multiple of the quarantined size. The copies are as large as the files that they replace, and
+   * compactions need additional space.
+   */
   private static final int REFILL_SPACE_FACTOR = 2;
 
   private final StoreFiles files;
@@ -36,11 +48,20 @@ public final class Quarantine {
   private volatile BooleanSupplier isReplicated = () -> false;
 
   /**
-   * @param name its path in the data directory, such as {@code state/events-0.p1/damaged-17}
-   * @param isOutvoted false once it is released
+   * Describes a database in the quarantine.
+   *
+   * @param name the path of the database relative to the data directory, such as {@code
+   *     state/events-0.p1/damaged-17}
+   * @param isOutvoted true if the database's data differs from the majority of the replicas and the
+   *     database has not been released for deletion
+   * @param reason why the database was marked as damaged
+   * @param bytes the total size of the database's files
    */
   public record Entry(String name, String group, boolean isOutvoted, String reason, long bytes) {
-    /** What the status says while the replica awaits its copy. */
+    /**
+     * Returns the message that the node's status shows while the replica is waiting to be copied
+     * from another node.
+     */
     public String problem() {
       return "Its event store is being refilled: "
           + reason
@@ -58,7 +79,11 @@ public final class Quarantine {
     this.environment = environment;
   }
 
-  /** A damaged database stays in place, and is refused, unless other nodes have replicas. */
+  /**
+   * Sets the check for whether other nodes have replicas. A damaged database is moved to the
+   * quarantine only if the check returns true. Otherwise the database stays in place, and attempts
+   * to open it fail.
+   */
   public void enableIf(BooleanSupplier hasOtherReplicas) {
     isReplicated = hasOtherReplicas;
   }
@@ -75,7 +100,10 @@ public final class Quarantine {
     }
   }
 
-  /** Moves the live generation of a replica aside. */
+  /**
+   * Moves the current database of a replica to the quarantine, and logs the damage. The database
+   * must be closed.
+   */
   void add(ReplicaDirectory directory, long databaseNumber, StorageEngine.Damaged damage) {
     LOG.error(
         "{} This node gets a new copy from another replica, and keeps the files in [{}]. Check its"
@@ -84,7 +112,11 @@ public final class Quarantine {
         directory.quarantine(databaseNumber));
   }
 
-  /** Call it before the database is marked as damaged. */
+  /**
+   * Records that the data of a database differs from the majority of the replicas, so that the
+   * database is kept until it is released. Call this method before the database is marked as
+   * damaged.
+   */
   void markOutvoted(Path database) {
     files.writeChecked(database.resolve(OUTVOTED), new byte[0]);
   }
@@ -103,7 +135,10 @@ public final class Quarantine {
     }
   }
 
-  /** What the status says about a damaged database that is still in place. */
+  /**
+   * Returns the message that the node's status shows for a damaged database that has not been moved
+   * to the quarantine, or empty if the database is not marked as damaged.
+   */
   Optional<String> problemOf(Path database) {
     return damageOf(database)
         .map(reason -> "Its event store has stopped: " + reason + ". See " + GUIDE + ".");
@@ -135,9 +170,11 @@ public final class Quarantine {
   }
 
   /**
-   * Lets the outvoted databases be deleted like damaged ones, and returns their names.
+   * Releases all outvoted databases (those whose data differs from the majority), so that they can
+   * be deleted like any other damaged database. Returns the names of the released databases.
    *
-   * @param cause for the log, such as "An operator"
+   * @param cause who or what releases the databases, for the log message. For example, "An
+   *     operator"
    */
   public List<String> release(String cause) {
     var outvoted = entries().stream().filter(Entry::isOutvoted).toList();
@@ -155,7 +192,10 @@ public final class Quarantine {
     }
   }
 
-  /** Whether the new copies may not fit beside the files that were moved aside. */
+  /**
+   * Returns true if the disk may not have enough space for both the quarantined databases and the
+   * copies that replace them.
+   */
   public boolean isShortOfSpace() {
     var bytes = entries().stream().mapToLong(Entry::bytes).sum();
     return environment.spareBytes().getAsLong() < REFILL_SPACE_FACTOR * bytes;
@@ -168,7 +208,11 @@ public final class Quarantine {
     LOG.info("Deleted [{}], because its group has a quorum of sound replicas.", name);
   }
 
-  /** Keeps a replica from founding an empty group while its data may still be here. */
+  /**
+   * Throws a {@link StoreException} if the quarantine contains a database of the given replica.
+   * This check prevents a loss-of-quorum recovery from bootstrapping an empty group from the
+   * replica while the last copy of the group's data may be in the quarantine.
+   */
   void requireEmpty(String group, PeerId peer) {
     var names = entriesOf(group, peer).stream().map(Entry::name).toList();
     if (!names.isEmpty()) {

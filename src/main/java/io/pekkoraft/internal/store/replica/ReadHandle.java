@@ -5,16 +5,23 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 
 /**
- * The data of a replica after one batch. Keys are ordered as unsigned bytes. The methods block, and
- * throw a {@link StoreException} if the disk fails.
+ * A consistent, read-only view of a replica's key-value data as of one batch. Later batches do not
+ * change what the handle returns. Keys are ordered as unsigned bytes.
+ *
+ * <p>The methods block, and throw a {@link StoreException} if the disk fails.
  */
 public interface ReadHandle {
-  /** The last batch that the read handle includes; 0 if there is none. */
+  /**
+   * Returns the number of the last batch that this handle includes, or 0 if it includes no batch.
+   */
   long lastBatch();
 
   Optional<byte[]> get(byte[] key);
 
-  /** The values in the order of their keys. It is cheaper than a {@link #get} for each. */
+  /**
+   * Returns the values of several keys, in the same order as {@code keys}. This is cheaper than
+   * calling {@link #get} for each key.
+   */
   default List<Optional<byte[]>> multiGet(List<byte[]> keys) {
     return keys.stream().map(this::get).toList();
   }
@@ -22,17 +29,22 @@ public interface ReadHandle {
   /**
    * Visits the keys from {@code from} up to but not including {@code to}, in ascending order.
    *
-   * @param visitor gets a key and its value, and returns whether to continue; it may use this read
-   *     handle
+   * @param visitor receives each key and its value, and returns true to continue the scan. The
+   *     visitor may use this read handle
    */
   void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
-  /** Like {@link #scan}, in descending order. */
+  /**
+   * Visits the keys from {@code from} up to but not including {@code to}, like {@link #scan}, but
+   * in descending order.
+   */
   void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
   /**
-   * Like {@link #scan} or {@link #scanBackward}, for a range that is read again and again while its
-   * keys are deleted and added. It remembers long runs of deleted keys, and jumps over them.
+   * Scans like {@link #scan} or {@link #scanBackward}, but is optimized for a range that is read
+   * repeatedly while its keys are deleted and added. Deleted keys slow down scans until they are
+   * compacted, so the storage engine may remember long runs of deleted keys and skip them in later
+   * scans.
    */
   default void scanChanging(
       byte[] from, byte[] to, boolean isBackward, BiPredicate<byte[], byte[]> visitor) {
@@ -44,8 +56,8 @@ public interface ReadHandle {
   }
 
   /**
-   * Like {@link #scan}, but may give up after {@code maxSkipped} deleted keys in a row, and then
-   * returns false.
+   * Scans like {@link #scan}, but may abort after passing {@code maxSkipped} consecutive deleted
+   * keys that have not been compacted yet. Returns false if the scan was aborted for this reason.
    */
   default boolean tryScan(
       byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
@@ -54,7 +66,9 @@ public interface ReadHandle {
   }
 
   /**
-   * Announces that a value will be put together in memory. Throws if there is no room for it now.
+   * Reserves memory for a value of the given size that the caller is about to assemble from its
+   * parts. A handle that limits memory throws an exception if the memory is not available now. The
+   * default implementation does nothing.
    */
   default void reserve(long bytes) {}
 }

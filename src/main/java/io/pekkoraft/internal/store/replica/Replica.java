@@ -25,21 +25,29 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The data of one replica on this node. It alone changes the replica's {@link ReplicaDirectory} and
- * {@link ReplicaDatabase}, and it outlives the restarts of its peer.
+ * The data of one replica of an event group on this node. The replica's peer (its Raft actor)
+ * passes committed batches of puts and deletes to this class, which stores them in a database. The
+ * class also serves reads, creates {@link Checkpoint}s, and can replace the database with a copy
+ * from another node.
  *
- * <p><b>Writes.</b> A peer must not wait for the disk, so applying a batch only puts it into a
- * queue. A background thread later stores the whole queue in one atomic write. Any other thread
- * that needs the queued batches, such as a reader, stores them itself instead of waiting. That is
- * why this class has a lock and is no actor.
+ * <p>Only this class changes the replica's {@link ReplicaDirectory} and {@link ReplicaDatabase}. It
+ * outlives restarts of the peer: each <em>run</em> of the peer, from its start until it stops, is
+ * connected through its own {@link ReplicaBinding}.
+ *
+ * <p><b>Writes.</b> A peer must not wait for the disk, so applying a batch only adds it to a queue.
+ * A background thread later stores the whole queue in one atomic write. Any other thread that needs
+ * the queued batches, such as a reader, stores them itself instead of waiting. For this reason the
+ * class uses a lock and is not an actor.
  *
  * <p><b>Failures.</b> A failed write is treated like a crash: the peer stops, and the next use
- * opens the database again. If it is damaged, it then moves into the {@link Quarantine}. The other
- * replicas of the node are not affected.
+ * reopens the database. If the database is damaged, it is then moved to the {@link Quarantine}. The
+ * other replicas of the node are not affected.
  *
- * <p><b>The lock</b> is held during I/O, so the actor of the peer never takes it. Reads, flushes,
- * compactions and the files of checkpoints run without it. Thread-safe. Unless they say otherwise,
- * the methods block, and throw a {@link StoreException} if the disk fails.
+ * <p><b>Locking.</b> The lock is held during I/O, so the peer's actor never acquires it. Reads,
+ * flushes, compactions and the file operations for checkpoints run without the lock.
+ *
+ * <p>This class is thread-safe. Unless stated otherwise, the methods block, and throw a {@link
+ * StoreException} if the disk fails.
  */
 public final class Replica implements ReplicaStore {
   private final String group;
@@ -50,19 +58,24 @@ public final class Replica implements ReplicaStore {
   private final BatchWaiters waiters;
   private final HeldCheckpoints checkpoints;
 
-  /** Fails with the database, and is then replaced. Each run of the peer keeps its own. */
+  /**
+   * The latch that records a failure of the current database. A failed latch is replaced on the
+   * next use. Each run of the peer keeps the latch with which it started, so a run that has lost
+   * writes stays failed.
+   */
   private final AtomicReference<FailureLatch> latch = new AtomicReference<>(new FailureLatch());
 
   private volatile Optional<ReplicaBinding> binding = Optional.empty();
 
-  /** Guards the fields below. The volatile ones may be read without it. */
+  /** The lock that guards the fields below. The volatile fields may be read without it. */
   private final Object lock = new Object();
 
   private final ReplicaDirectory directory;
   private final BatchRetention retention;
 
   /**
-   * The open read handles that are told of each stored batch, for a comparison between replicas.
+   * The open read handles that record each stored batch, so that replicas can be compared at the
+   * same batch. See {@link #pinAndRecord}.
    */
   private final List<PinnedHandle> recordingHandles = new ArrayList<>();
 
@@ -70,18 +83,26 @@ public final class Replica implements ReplicaStore {
   private volatile long retainedBytes;
   private Optional<UnfinishedCopy> copy = Optional.empty();
 
-  /** The latch under which the directory was last read; empty before the first use. */
+  /**
+   * The latch that was current when the replica's directory was last opened, or empty before the
+   * first use. If this is not the current latch, the database must be reopened.
+   */
   private Optional<FailureLatch> openedUnder = Optional.empty();
 
-  /** The mark of a database that has failed, until it is open again or in the quarantine. */
+  /**
+   * The pending erasure of a database that has failed. It is kept here until the database has been
+   * reopened or moved to the quarantine, so that the erasure's deadline is not forgotten in the
+   * meantime.
+   */
   private Optional<PendingErasure> erasureAtFailure = Optional.empty();
 
   private boolean isClosed;
 
   /**
-   * What the replicas of a node share.
+   * The resources that all replicas of a node share.
    *
-   * @param onDropped see {@link DroppedReplicas#add}
+   * @param onDropped records a pending erasure for data that is leaving, or is not yet part of, a
+   *     replica's current database. See {@link DroppedReplicas#add}
    */
   record Shared(
       StoreFiles files,
@@ -113,7 +134,7 @@ public final class Replica implements ReplicaStore {
     return peer;
   }
 
-  /** {@code group/peer} */
+  /** Returns the name of this replica, in the form {@code group/peer}. */
   public String name() {
     return group + "/" + peer;
   }
@@ -134,7 +155,10 @@ public final class Replica implements ReplicaStore {
     }
   }
 
-  /** A violation is treated like a failed write, whichever thread has found it. */
+  /**
+   * Checks that the current thread holds the lock. A violation is treated like a failed write,
+   * which stops the peer, regardless of which thread detects it.
+   */
   private void checkLocked() {
     try {
       Invariant.checkHeld(lock);
@@ -143,18 +167,21 @@ public final class Replica implements ReplicaStore {
     }
   }
 
-  // Opening.
+  // Opening the database.
 
   private FailureLatch currentLatch() {
     return latch.updateAndGet(it -> it.hasFailed() ? new FailureLatch() : it);
   }
 
-  /** The live generation if it is open and has not failed. Does not block. */
+  /** Returns the current database if it is open and has not failed. This method does not block. */
   private Optional<LiveDatabase> working() {
     return live.filter(it -> !it.latch.hasFailed());
   }
 
-  /** The live generation, if there is one. Opens it at the first use, and after a failure. */
+  /**
+   * Returns the current database, or empty if the replica has no database. Opens the database on
+   * first use, and reopens it after a failure. The caller must hold the lock.
+   */
   private Optional<LiveDatabase> existing() {
     checkLocked();
     var current = currentLatch();
@@ -176,7 +203,8 @@ public final class Replica implements ReplicaStore {
     files.claim(node.directory());
     directory.cleanUp();
     if (openedUnder.isEmpty()) {
-      // Before any batch is stored, because a checkpoint retains those that the log replays.
+      // Load the checkpoints before any batch is stored, because the batches that are replayed from
+      // the Raft log must be retained for these checkpoints.
       checkpoints.load();
       copy = UnfinishedCopy.load(files, directory.copy());
     }
@@ -188,11 +216,12 @@ public final class Replica implements ReplicaStore {
       var isOutvoted = node.quarantine().isOutvoted(directory.databasePath(number.get()));
       node.onDropped().accept(erasureAtFailure, !isOutvoted);
       if (copiedBytes() == 0) {
-        // The damage may come from the source of the last copy, so the next must not resume there.
+        // Forget the source of the last copy. The damage may have come from that source, so the
+        // next copy must not resume from it.
         Checkpoint.deleteDirectory(files, directory.copy());
         copy = Optional.empty();
       }
-      // They share the damaged files.
+      // Delete all checkpoints, because they share the damaged files through hard links.
       checkpoints.ids().forEach(checkpoints::end);
       checkpoints.deleteEnded();
       node.quarantine().add(directory, number.get(), damage);
@@ -207,7 +236,10 @@ public final class Replica implements ReplicaStore {
     live = Optional.of(new LiveDatabase(number, path, database, current, lock));
   }
 
-  /** Like {@link #existing}, but creates an empty database if there is none. */
+  /**
+   * Returns the current database, like {@link #existing}, but creates an empty database if the
+   * replica has no database.
+   */
   private LiveDatabase existingOrNew() {
     if (existing().isEmpty()) {
       var current = openedUnder.orElseThrow();
@@ -216,35 +248,50 @@ public final class Replica implements ReplicaStore {
     return live.orElseThrow();
   }
 
-  /** The generation after all batches that the peer has applied. */
+  /**
+   * Stores the queued batches and returns the current database, which then contains all batches
+   * that the peer has applied. Returns empty if the replica has no database.
+   */
   private Optional<LiveDatabase> upToDate() {
     storeQueued();
     return existing();
   }
 
-  /** The record after all batches that the peer has applied. */
+  /**
+   * Stores the queued batches and returns the replica's metadata record, which then reflects all
+   * batches that the peer has applied.
+   */
   public StoredReplica stored() {
     return locked(() -> upToDate().map(it -> it.database.record()).orElse(StoredReplica.NONE));
   }
 
   // The peer and its batches.
 
-  /** Begins a run of the peer. Does not block. */
+  /**
+   * Returns a new binding for a peer that is starting on this replica. This method does not block.
+   */
   ReplicaBinding attach() {
     var created =
         new ReplicaBinding(this, currentLatch(), node.environment().spareBytes(), node.copier());
-    waiters.stored(0); // A database that is opened again has lost its unflushed batches.
+    // Reset the last stored batch, because a reopened database has lost its unflushed batches.
+    waiters.stored(0);
     binding = Optional.of(created);
     node.limits().add(name());
     return created;
   }
 
-  /** Whether a peer has been started on it. Does not block. */
+  /**
+   * Returns true if a peer has been started on this replica, and the replica has not been deleted
+   * or closed since. The peer may have stopped. This method does not block.
+   */
   boolean isAttached() {
     return binding.isPresent();
   }
 
-  /** Whether its peer runs in a group, and has not failed. Does not block. */
+  /**
+   * Returns true if the replica's peer is running as a member of a group and has not failed. This
+   * method does not block.
+   */
   boolean isRunning() {
     return binding.filter(ReplicaBinding::isRunning).isPresent();
   }
@@ -257,17 +304,27 @@ public final class Replica implements ReplicaStore {
     return new StoreException("Replica " + name() + " does not run on this node.");
   }
 
-  /** The last batch that the peer has applied; empty unless it runs here, in a group. */
+  /**
+   * Returns the position of the last batch that the peer has applied, or empty unless the peer is
+   * running on this node as a member of a group.
+   */
   public Optional<BatchPosition> position() {
     return binding.flatMap(ReplicaBinding::position);
   }
 
-  /** See {@link BatchQueue#isFullFor}. Does not block. */
+  /**
+   * Returns true if the write queue is full, in which case {@code source} is notified when the
+   * queue has been emptied. This method does not block. See {@link BatchQueue#isFullFor}.
+   */
   boolean isQueueFullFor(ReplicaBinding source) {
     return queue.isFullFor(source);
   }
 
-  /** Queues a batch. The first batch in the queue schedules the write for all. Does not block. */
+  /**
+   * Adds a batch to the write queue. If the queue was empty, this method schedules a background
+   * write, which also stores the batches that are added in the meantime. This method does not
+   * block.
+   */
   void enqueue(BatchQueue.Queued batch) {
     if (queue.add(batch)) {
       node.environment().writer().execute(this::writeInBackground);
@@ -278,7 +335,7 @@ public final class Replica implements ReplicaStore {
     try {
       writeQueued();
     } catch (StoreException e) {
-      // The latch has told the peer.
+      // Ignore the exception, because the failure latch has already notified the peer.
     }
   }
 
@@ -286,7 +343,11 @@ public final class Replica implements ReplicaStore {
     runLocked(this::storeQueued);
   }
 
-  /** Skips the batches that are stored already, which a peer applies again after a restart. */
+  /**
+   * Writes the queued batches to the database in one atomic write. Batches that are already stored
+   * are skipped, because a peer applies them again when it replays its log after a restart. The
+   * caller must hold the lock.
+   */
   private void storeQueued() {
     checkLocked();
     var queued = queue.takeAll().stream().filter(it -> !it.source().hasLostWrites()).toList();
@@ -322,11 +383,15 @@ public final class Replica implements ReplicaStore {
       releaseUnneeded(liveDatabase);
     }
     retainedBytes = database.backlog().bytes();
-    // This must follow the write: a reader that is woken expects to find its batch.
+    // Wake the waiting readers only after the write, because a woken reader expects to find its
+    // batch in the database.
     waiters.stored(database.record().lastBatch());
   }
 
-  /** A batch is derived from the data after the one before it, and fits no other. */
+  /**
+   * Checks that the batches directly follow the last stored batch. Each batch was derived from the
+   * data as of the preceding batch, and is not valid for any other data.
+   */
   private static void checkContinues(StoredReplica stored, List<ReplicaDatabase.Batch> batches) {
     if (!batches.isEmpty()) {
       var expected = stored.lastBatch() + batches.size();
@@ -341,18 +406,26 @@ public final class Replica implements ReplicaStore {
 
   /** Makes all batches that the peer has applied durable. */
   public void flush() {
-    // A generation that is retired meanwhile has a durable and newer successor.
+    // It is safe to skip the flush if the database is replaced in the meantime, because the
+    // database that replaces it is newer and already durable.
     locked(this::upToDate).ifPresent(it -> it.persist(StorageEngine::flush));
   }
 
   // Reading.
 
-  /** A read handle that lacks the queued batches. */
+  /**
+   * Opens a read handle on the batches that are already in the database. The handle does not
+   * include the batches that are still queued.
+   */
   ReplicaHandle handle(ReplicaBinding source) {
     return working().orElseGet(() -> locked(() -> openFor(source))).handle(source);
   }
 
-  /** A run that has failed must not create the directory of a removed replica again. */
+  /**
+   * Returns the current database, and opens or creates it if necessary. Throws if the given run of
+   * the peer has failed, because such a run must not re-create the directory of a replica that has
+   * been removed.
+   */
   private LiveDatabase openFor(ReplicaBinding source) {
     source.requireWorking();
     return existingOrNew();
@@ -365,7 +438,10 @@ public final class Replica implements ReplicaStore {
         workload, () -> binding().read(minBatch, waiters.lastStored() < minBatch, reader));
   }
 
-  /** Like {@link #read}, on a read handle with all batches that the peer has applied so far. */
+  /**
+   * Runs {@code reader} like {@link #read}, on a read handle that includes all batches that the
+   * peer has applied so far.
+   */
   public <T> CompletionStage<T> readApplied(Workload workload, Function<ReadHandle, T> reader) {
     return onReaderThread(workload, () -> binding().read(0, /* withQueued= */ true, reader));
   }
@@ -397,14 +473,18 @@ public final class Replica implements ReplicaStore {
     return binding.flatMap(ReplicaBinding::writeRefusal);
   }
 
-  /** Pins the data after all batches that the peer has applied. The peer must run here. */
+  /**
+   * Opens a long-lived read handle that includes all batches that the peer has applied. The peer
+   * must be running on this node, and the caller must close the handle.
+   */
   public PinnedHandle pin() {
     var source = binding();
     return new PinnedHandle(source, source.handle(true));
   }
 
   /**
-   * Like {@link #pin}, but the read handle also records the following batches, for a comparison.
+   * Opens a read handle like {@link #pin}, but the handle also records the batches that are stored
+   * afterwards, so that it can be compared with other replicas at a later batch.
    */
   public PinnedHandle pinAndRecord() {
     return locked(
@@ -417,7 +497,11 @@ public final class Replica implements ReplicaStore {
 
   // Retained batches.
 
-  /** The retained batches that follow a position, until they reach {@code maxBytes}. */
+  /**
+   * Returns the retained batches (see {@link RetainedBatches}) that follow a position, until their
+   * total size reaches {@code maxBytes}. The page is empty if the next batch is not retained or the
+   * position belongs to another group.
+   */
   public RetainedBatches.Page batchesAfter(BatchPosition after, int maxBytes) {
     return locked(() -> upToDate().filter(it -> isOfGroup(it, after)))
         .flatMap(it -> it.inspect(engine -> RetainedBatches.read(engine, after, maxBytes)))
@@ -428,17 +512,27 @@ public final class Replica implements ReplicaStore {
     return liveDatabase.database.record().group().value() == position.group();
   }
 
-  /** Whether its peer runs in the group of a position. Does not block. */
+  /**
+   * Returns true if the replica's peer was started in the group to which a position belongs. This
+   * method does not block.
+   */
   boolean isOfGroup(BatchPosition position) {
     return binding.filter(it -> it.group().value() == position.group()).isPresent();
   }
 
-  /** The size of the retained batches. Does not block. */
+  /**
+   * Returns the size of the retained batches in bytes, or 0 if the database is not open or has
+   * failed. This method does not block.
+   */
   public long retainedBytes() {
     return working().isPresent() ? retainedBytes : 0;
   }
 
-  /** Releases the archived batches. A group that the archive does not name may be new. */
+  /**
+   * Deletes the retained batches that the archive has stored, unless a checkpoint still needs them.
+   * If {@code archived} has no position for this replica's group, no batch counts as archived,
+   * because the group may be new.
+   */
   void releaseArchived(List<BatchPosition> archived) {
     runLocked(
         () -> {
@@ -455,11 +549,12 @@ public final class Replica implements ReplicaStore {
     retainedBytes = liveDatabase.database.backlog().bytes();
   }
 
-  // Checkpoints for others.
+  // Checkpoints for backups and for copies to other nodes.
 
   /**
-   * Makes a checkpoint with all batches that the peer has applied, and retains the later ones until
-   * it is deleted. It outlasts the removal of this replica, but not its damage.
+   * Creates a checkpoint that includes all batches that the peer has applied. The replica retains
+   * the later batches until the checkpoint is deleted. The checkpoint's files survive the removal
+   * of this replica, but are deleted if the replica's database is moved to the quarantine.
    */
   public Checkpoint createCheckpoint(Checkpoint.Purpose purpose) {
     var source = binding();
@@ -474,28 +569,40 @@ public final class Replica implements ReplicaStore {
     return id;
   }
 
-  /** The first use of a replica finds the checkpoints of an earlier process. */
+  /**
+   * Returns the replica's checkpoints after making sure that the replica has been opened, because
+   * the first opening loads the checkpoints that an earlier process has left.
+   */
   private HeldCheckpoints loadedCheckpoints() {
     locked(this::existing);
     return checkpoints;
   }
 
-  /** The checkpoints that can be read. */
+  /** Returns the checkpoints that are complete and can be read. */
   public List<Checkpoint> checkpoints() {
     return loadedCheckpoints().complete();
   }
 
-  /** The ids of all checkpoints that may have files, also while they are made or deleted. */
+  /**
+   * Returns the ids of all checkpoints that may have files on disk, including the checkpoints that
+   * are being created or deleted.
+   */
   public Set<Long> checkpointIds() {
     return loadedCheckpoints().ids();
   }
 
-  /** Reads raw bytes, which the reader must verify; fewer than {@code maxBytes} at the end. */
+  /**
+   * Reads {@code maxBytes} raw bytes from one file of a checkpoint, or fewer at the end of the
+   * file. The bytes are not verified, so the caller must check the file's checksum.
+   */
   public Bytes readCheckpoint(long id, String file, long offset, int maxBytes) {
     return loadedCheckpoints().read(id, file, offset, maxBytes);
   }
 
-  /** Idempotent. A checkpoint that is still being made is deleted when that has ended. */
+  /**
+   * Deletes a checkpoint and the batches that were retained only for it. A checkpoint that is still
+   * being created is deleted when its creation is over. This method is idempotent.
+   */
   public void deleteCheckpoint(long id) {
     loadedCheckpoints().end(id);
     releaseAndDelete();
@@ -506,14 +613,18 @@ public final class Replica implements ReplicaStore {
     checkpoints.deleteEnded();
   }
 
-  // The copy of another replica.
+  // Copying the data from another replica.
 
-  /** Begins or resumes a copy. The data stays as it is until {@link #switchToCopy}. */
+  /**
+   * Starts or resumes copying a checkpoint of another replica to this node. This replica's data is
+   * unchanged until {@link #switchToCopy} is called.
+   */
   public UnfinishedCopy beginCopy(Checkpoint checkpoint) {
     return locked(
         () -> {
           binding().requireOwnGroup(checkpoint);
-          // An erasure discards a copy before it clears its mark, so one that resumes has it still.
+          // Record a pending erasure only for a new copy. A resumed copy still has its marker file,
+          // because an erasure discards the copy before it deletes that file.
           if (!unfinishedCopy().equals(Optional.of(checkpoint))) {
             node.onDropped()
                 .accept(checkpoint.replica().erasureMark().map(PendingErasure::at), false);
@@ -523,7 +634,11 @@ public final class Replica implements ReplicaStore {
         });
   }
 
-  /** The source of the copy, from {@link #beginCopy} until {@link #discardCopy}. */
+  /**
+   * Returns the checkpoint that is being copied to this replica, or empty if there is no copy. The
+   * checkpoint is returned from {@link #beginCopy} until {@link #discardCopy}, even after {@link
+   * #switchToCopy}.
+   */
   public Optional<Checkpoint> unfinishedCopy() {
     return locked(
         () -> {
@@ -532,12 +647,18 @@ public final class Replica implements ReplicaStore {
         });
   }
 
-  /** How many bytes of an unfinished copy have arrived; 0 after the switch. */
+  /**
+   * Returns the number of bytes of an unfinished copy that have been received. The result is 0
+   * after {@link #switchToCopy}.
+   */
   public long copiedBytes() {
     return StoreException.translating(() -> UnfinishedCopy.bytesIn(files, directory.copy()));
   }
 
-  /** Ends a copy, whether or not the replica has switched to it. Idempotent. */
+  /**
+   * Deletes the directory of the current copy, whether or not the replica has switched to the copy.
+   * This method is idempotent.
+   */
   public void discardCopy() {
     runLocked(
         () -> {
@@ -550,10 +671,13 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Durably replaces the data by the copy, which must have all its files. A crash leaves the
-   * replica with one of the two, and never with less than it had.
+   * Durably replaces the replica's database with the copy, all of whose files must have been
+   * received. After a crash, the replica has either the old database or the copy, and never fewer
+   * batches than before.
    *
-   * @return false if the replica is as new already, because it must not go back
+   * @return true if the database was replaced, or false if the database is already at least as
+   *     recent as the copy. In that case the database is kept, because a replica must not go back
+   *     to an earlier batch
    */
   public boolean switchToCopy() {
     return locked(
@@ -570,14 +694,18 @@ public final class Replica implements ReplicaStore {
         });
   }
 
-  /** Builds the next generation. A failure leaves the live one as it is. */
+  /**
+   * Builds the replica's next database from the files of a complete copy, in a temporary directory.
+   * If the database cannot be built, the data in the current database is unchanged.
+   */
   private void prepare(UnfinishedCopy complete) {
     checkLocked();
     files.delete(directory.unused());
     try {
       complete.buildIn(directory.unused(), node.environment().clock());
     } catch (StorageEngine.Failure e) {
-      // The next opening deletes these links, if this fails too.
+      // Delete the partly built database. If this fails too, its hard links are deleted the next
+      // time the replica is opened.
       currentLatch().guard(() -> files.delete(directory.unused()));
       if (e instanceof StorageEngine.Damaged) {
         discardCopy();
@@ -599,10 +727,13 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Stores batches that the source of a copy has retained, like those of the log.
+   * Stores batches that the source of a copy has retained since its checkpoint, in the same way as
+   * batches from the Raft log.
    *
-   * @return false if the replica is not at {@code after}, which changes nothing
-   * @throws IllegalArgumentException if the batches do not lead to the digest of their page
+   * @return true if the batches were stored, or false if the replica's position is not {@code
+   *     after}, in which case nothing is changed
+   * @throws IllegalArgumentException if the running hash of the batches does not match the digest
+   *     of the page
    */
   public boolean catchUp(BatchPosition after, RetainedBatches.Page page) {
     if (after.after(page.batches()).digest() != page.digest()) {
@@ -611,7 +742,9 @@ public final class Replica implements ReplicaStore {
     }
     return locked(
         () -> {
-          var group = binding().group(); // The record of an empty replica names none.
+          // Take the group id from the peer, because the record of an empty replica has no group
+          // id.
+          var group = binding().group();
           var fence = binding().stored().fence();
           if (!BatchPosition.of(group.value(), fence).equals(after)) {
             return false;
@@ -626,19 +759,30 @@ public final class Replica implements ReplicaStore {
         });
   }
 
-  // Damage.
+  // Verification and damaged data.
 
-  /** Identifies the live database. A copy has a new number; 0 if there is no database. */
+  /**
+   * Returns the number that identifies the replica's current database, or 0 if the replica has no
+   * database. The number changes when the database is replaced, for example by a copy from another
+   * node.
+   */
   public long databaseNumber() {
     return locked(this::existing).map(it -> it.number).orElse(0L);
   }
 
-  /** Does not block. */
+  /**
+   * Returns an object for measuring and verifying the files of the current database. This method
+   * does not block.
+   */
   public ReplicaFiles files() {
     return new ReplicaFiles(files, () -> locked(this::existing));
   }
 
-  /** Records that all data of a generation was compared, and is sound, if that is still live. */
+  /**
+   * Records that the scrub (the background check for corrupt data) has checked all data of a
+   * database and found it correct. Does nothing if that database is no longer the current one, or
+   * has failed.
+   */
   public void confirm(long databaseNumber, Instant time) {
     runLocked(
         () ->
@@ -649,7 +793,8 @@ public final class Replica implements ReplicaStore {
 
   @Override
   public void markDamaged(String problem) {
-    // If this fails, the database has already failed, and its peer reports that.
+    // The result of the task is ignored. If the task fails, the database has already failed, and
+    // the peer reports that failure.
     for (var liveDatabase : working().stream().toList()) {
       CompletableFuture.runAsync(() -> markDamaged(liveDatabase, problem), readers(Workload.WRITE));
     }
@@ -660,9 +805,11 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Stops the peer, and gives up a generation, if that is still live.
+   * Marks a database as damaged and stops the peer. Does nothing if that database is no longer the
+   * current one.
    *
-   * @param isOutvoted whether its files must stay in the {@link Quarantine} until they are released
+   * @param isOutvoted true if the reason is that the data differs from the majority of the
+   *     replicas. The files then stay in the {@link Quarantine} until they are released
    */
   public void markDamaged(long databaseNumber, String reason, boolean isOutvoted) {
     runLocked(
@@ -678,7 +825,10 @@ public final class Replica implements ReplicaStore {
         });
   }
 
-  /** For the status: the damage of a database that has not been moved aside. */
+  /**
+   * Returns a message for the node's status if the current database is marked as damaged and has
+   * not been moved to the quarantine, or empty otherwise.
+   */
   public Optional<String> problem() {
     return locked(
         () -> directory.live().map(directory::databasePath).flatMap(node.quarantine()::problemOf));
@@ -691,8 +841,10 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Empty if all deletions that the peer has applied are erased from the live database. If that has
-   * failed, the last known mark counts, so that the node still notices a missed deadline.
+   * Returns a summary of the deleted data that may still be in the files of the current database,
+   * or empty if the data of all deletions that the peer has applied has been erased. If the
+   * database has failed, the result is based on the last known {@link ErasureMark}, so that the
+   * node still notices a missed erasure deadline.
    */
   public Optional<PendingErasure> pendingErasure() {
     synchronized (lock) {
@@ -704,7 +856,10 @@ public final class Replica implements ReplicaStore {
     }
   }
 
-  /** Covers each deletion that the peer has applied. Empty without a {@link #pendingErasure}. */
+  /**
+   * Starts an erasure, which removes the data of all deletions that the peer has applied so far
+   * from the database's files. Returns empty if there is no {@link #pendingErasure}.
+   */
   public Optional<ReplicaErasure> beginErasure() {
     return locked(() -> upToDate().filter(it -> erasureOf(it).isPresent()).map(this::beginErasure));
   }
@@ -724,7 +879,10 @@ public final class Replica implements ReplicaStore {
     liveDatabase.persist(StorageEngine::flush);
   }
 
-  /** Deletes the checkpoints and batches that are no longer needed, and frees their space. */
+  /**
+   * Deletes the checkpoints and retained batches that are no longer needed. If a large amount of
+   * retained batches has been deleted, this method also runs a compaction to free their disk space.
+   */
   void deleteUnneeded() {
     releaseAndDelete();
     locked(() -> working().filter(it -> it.database.takeLargeRelease()))
@@ -732,8 +890,12 @@ public final class Replica implements ReplicaStore {
   }
 
   /**
-   * Frees the space of deleted data, and returns whether there may have been any. It waits for the
-   * end of all checkpoints: they keep the old tables, so it would only double the space.
+   * Compacts the data to free the disk space of deleted keys, if there may be any, and returns true
+   * if it ran a compaction. No compaction runs while a checkpoint exists, because the checkpoint
+   * keeps the old table files, so compacting would only double the disk usage.
+   *
+   * @param isUrgent true to compact also for deletions that may have been made before the database
+   *     was opened
    */
   boolean compactDeletions(boolean isUrgent) {
     var due =
@@ -746,12 +908,16 @@ public final class Replica implements ReplicaStore {
     return due.isPresent();
   }
 
-  // The end.
+  // Reassigning, deleting and closing the replica.
 
   /**
-   * Durably hands the data to the new Raft group that an operator founds from it after the loss of
-   * a quorum, and returns the fence after its last batch. An unfinished copy is dropped: it comes
-   * from the old group, so the deletions of the new one would never reach it.
+   * Durably assigns the replica's data to the new Raft group that an operator bootstraps from this
+   * replica after a loss of quorum, and returns the fence after the last stored batch. An
+   * unfinished copy is discarded, because it comes from the old group and the deletions of the new
+   * group would never reach it.
+   *
+   * @param hasMissedData true if the database had fewer batches than the peer's snapshot covers. In
+   *     that case the method fails if the quarantine contains a database of this replica
    */
   Fence reassign(GroupId newGroup, boolean hasMissedData) {
     var fence =
@@ -772,7 +938,7 @@ public final class Replica implements ReplicaStore {
     return fence;
   }
 
-  /** Durably deletes the data, after the peer has stopped. */
+  /** Durably deletes the replica's database and any unfinished copy. The peer must have stopped. */
   void erase() {
     runLocked(
         () -> {
@@ -790,7 +956,10 @@ public final class Replica implements ReplicaStore {
         });
   }
 
-  /** Ends all runs of the peer, so that none writes or reads afterwards. */
+  /**
+   * Fails all runs of the peer and all waiting readers, so that they cannot write to or read from
+   * this replica afterwards.
+   */
   private void detach() {
     checkLocked();
     binding.ifPresent(ReplicaBinding::stop);

@@ -12,18 +12,29 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Connects one run of a peer to the data of its replica. After a failure it refuses everything, so
- * that no snapshot can cover a batch that was lost.
+ * Connects one <em>run</em> of a Raft peer, from its start until it stops, to the {@link Replica}
+ * that holds its data. The binding queues the batches that the peer applies, and checks that the
+ * stored data belongs to the peer's group and matches the peer's Raft log and snapshot.
+ *
+ * <p>After a failure, the binding rejects all further reads, writes and flushes, and the restarted
+ * peer receives a new binding. Otherwise the peer could take a snapshot that covers a batch that
+ * the database has lost, and the batch would never be replayed from the log.
  */
 final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private final Replica replica;
   private final LongSupplier spareBytes;
   private final Supplier<ReplicaCopier> copier;
 
-  /** Fails when the replica may have lost writes. */
+  /**
+   * The latch of the replica's database at the time this run started. It fails when the replica may
+   * have lost writes.
+   */
   private final FailureLatch database;
 
-  /** Fails with the database, and also when only this run must end. */
+  /**
+   * The latch that stops this run of the peer. It fails when {@link #database} fails, and also
+   * after errors that leave the database open, such as a failed read.
+   */
   private final FailureLatch failure = new FailureLatch();
 
   private volatile GroupId group = GroupId.NONE;
@@ -31,12 +42,18 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   private volatile Set<PeerId> fullVoters = Set.of();
   private volatile boolean stopped;
 
-  /** The last batch of the latest snapshot that the data was behind; 0 if there was none. */
+  /**
+   * The last batch of the most recent snapshot that was ahead of the stored data, or 0 if this run
+   * has seen no such snapshot. A copy from another node must reach at least this batch.
+   */
   private volatile long missedBatch;
 
   private volatile Optional<String> divergence = Optional.empty();
 
-  /** Whether the log has reached the stored batch, with the same digest. */
+  /**
+   * True once the peer's log or snapshot has reached the last stored batch with the same digest,
+   * which confirms that the stored data results from the peer's log.
+   */
   private volatile boolean matchesLog;
 
   ReplicaBinding(
@@ -64,7 +81,8 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
     group = groupId;
     listener = Optional.of(peer);
     failure.onFailure(cause -> listener.ifPresent(it -> it.failed(cause)));
-    // Stores nothing, but compares the stored data with the group and wakes the readers.
+    // Queue an empty batch. It stores nothing, but processing it checks that the stored data
+    // belongs to this group, and wakes the waiting readers.
     enqueue(Fence.INITIAL, Mutations.NONE);
   }
 
@@ -79,7 +97,10 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
     failure.fail(cause);
   }
 
-  /** Whether the database has failed during this run, so that its batches must not continue it. */
+  /**
+   * Returns true if the database has failed during this run. The batches of this run must then not
+   * be stored, because earlier batches may have been lost.
+   */
   boolean hasLostWrites() {
     return database.hasFailed();
   }
@@ -95,7 +116,11 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
 
   // Batches.
 
-  /** Queues the batch that has led to {@code fence}. */
+  /**
+   * Queues a batch for writing to the database.
+   *
+   * @param fence the group's fence after the batch
+   */
   void enqueue(Fence fence, Mutations mutations) {
     replica.enqueue(new BatchQueue.Queued(this, fence, mutations));
   }
@@ -111,8 +136,12 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * Whether the batch that has led to {@code applied} is the next one to store. A batch that is
-   * replayed is not. Fails if the stored data does not result from this peer's log.
+   * Returns true if a queued batch is the next batch to store. Returns false for a replayed batch
+   * that is already stored, and after a failure. If the stored data does not result from this
+   * peer's log, the method fails this run.
+   *
+   * @param applied the group's fence after the queued batch
+   * @param stored the replica record that describes the data before the queued batch is stored
    */
   boolean isNext(Fence applied, StoredReplica stored) {
     if (hasLostWrites()) {
@@ -131,8 +160,10 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * The data may be ahead of the log, whose batches are then skipped. Only the digest at the stored
-   * batch shows that they are the same batches.
+   * Compares the running hash from the log with the stored hash if both are at the same batch, and
+   * fails this run if they differ. After a restart, the stored data may be ahead of the replayed
+   * log, and the replayed batches are skipped. Only this comparison shows that the skipped batches
+   * are the same as the stored batches.
    */
   private void compareDigests(Fence applied, StoredReplica stored) {
     if (applied.lastBatch() != stored.lastBatch() || hasFailed()) {
@@ -149,8 +180,12 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * Why the data must be given up. A rebuild does not start its peer, and keeps the data, which may
-   * be the last copy.
+   * Returns the reason why the database must be marked as damaged if its data differs from the
+   * peer's log, or empty otherwise.
+   *
+   * <p>The result is also empty if the peer has not been started. This is the case while a
+   * loss-of-quorum recovery rebuilds a group from the replica. The data is then kept, because it
+   * may be the last copy.
    */
   Optional<String> divergence() {
     return divergence.filter(problem -> !group.equals(GroupId.NONE));
@@ -175,10 +210,13 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   }
 
   /**
-   * @param withQueued whether the read handle must include the queued batches
+   * Opens a read handle, or throws a {@link StoreException} if this run has failed.
+   *
+   * @param withQueued true if the handle must include the batches that are still queued
    */
   ReplicaHandle handle(boolean withQueued) {
-    // Until the log has confirmed the data, the queue may hold the batch that refutes it.
+    // Also store the queued batches if the data has not been matched against the log yet, because a
+    // queued batch may reveal that the data differs from the log.
     if (withQueued || !matchesLog) {
       replica.writeQueued();
     }
@@ -191,7 +229,11 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
     return handle;
   }
 
-  /** See {@link ReplicaStore#read} and {@link #handle}. */
+  /**
+   * Runs {@code reader} on a read handle that includes at least {@code minBatch}, or throws a
+   * {@link StoreException} if that batch has not been stored. See {@link ReplicaStore#read} and
+   * {@link #handle}.
+   */
   <T> T read(long minBatch, boolean withQueued, Function<ReadHandle, T> reader) {
     try (var handle = handle(withQueued)) {
       if (handle.lastBatch() < minBatch) {
@@ -207,7 +249,10 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
     }
   }
 
-  /** The record after all batches that the peer has applied. */
+  /**
+   * Stores the queued batches and returns the replica's metadata record. Throws a {@link
+   * StoreException} if this run has failed or the data belongs to another group.
+   */
   StoredReplica stored() {
     requireWorking();
     var stored = replica.stored();
@@ -232,15 +277,24 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
   public void flush() {
     requireWorking();
     replica.flush();
-    requireWorking(); // A batch that this run has refused is not in the flush.
+    // Check again, because the flush does not include a batch that this run has rejected in the
+    // meantime.
+    requireWorking();
   }
 
-  /** Whether this run has found less data than its snapshot promises. */
+  /**
+   * Returns true if this run has read a snapshot that covers more batches than the database
+   * contained.
+   */
   boolean hasMissedData() {
     return missedBatch > 0;
   }
 
-  /** Checks the promise of a snapshot. */
+  /**
+   * Checks that the database contains all batches that a snapshot covers.
+   *
+   * @throws Behind if the database ends before the snapshot's last batch
+   */
   void requireStored(Fence snapshot) throws Behind {
     var stored = stored();
     compareDigests(snapshot, stored);
@@ -292,7 +346,10 @@ final class ReplicaBinding implements DiskState, BatchQueue.Producer {
     fullVoters = full;
   }
 
-  /** See {@link ReplicaStore#writeRefusal}. */
+  /**
+   * Returns the reason why writes must be rejected because the disk of a voter is nearly full, or
+   * empty if writes are allowed. See {@link ReplicaStore#writeRefusal}.
+   */
   Optional<String> writeRefusal() {
     return Optional.of(fullVoters)
         .filter(full -> !full.isEmpty())

@@ -3,21 +3,32 @@ package io.pekkoraft.internal.store.replica;
 import io.pekkoraft.Command;
 import io.pekkoraft.Query;
 
-/** The requests to a {@link ReplicaStateMachine}. Each is answered with the fence after it. */
+/**
+ * The requests that the writer of an event group (the actor on the leader's node that validates
+ * requests and proposes batches) sends to the group's {@link ReplicaStateMachine}. The response to
+ * each request is the group's {@link Fence} after the request.
+ */
 public sealed interface ReplicaCommand {
   /**
-   * Begins a new epoch, whose only writer is the sender. Send it only to the peer on the writer's
-   * own node: if it were routed to the leader, a deposed writer would depose the next writer.
+   * Starts a new epoch, in which the sender is the group's only writer. Batches from earlier epochs
+   * are rejected from then on.
+   *
+   * <p>Send this command only to the peer on the writer's own node. If the command were routed to
+   * the current leader, a writer that has already been replaced could displace the next writer.
    */
   record BeginEpoch() implements ReplicaCommand, Command<Fence> {}
 
   /**
-   * Changes the data atomically, if {@code epoch} is current and {@code number} follows the last
-   * accepted batch. {@link Fence#contains} tells the outcome.
+   * Applies puts and deletes atomically, provided that {@code epoch} is the current epoch and
+   * {@code number} directly follows the last accepted batch. Otherwise the batch is ignored. Call
+   * {@link Fence#contains} on the response to find out whether the batch was accepted.
    */
   record Batch(long epoch, long number, Mutations mutations)
       implements ReplicaCommand, Command<Fence> {}
 
-  /** As a linearizable read, tells a writer whether its epoch is still current. */
+  /**
+   * Reads the group's fence. A writer sends this query as a linearizable read to check that its
+   * epoch is still the current epoch.
+   */
   record ReadFence() implements ReplicaCommand, Query<Fence> {}
 }

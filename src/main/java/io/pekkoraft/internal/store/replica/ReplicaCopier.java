@@ -4,9 +4,15 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.raft.persistence.DiskState.CopyProgress;
 import java.util.Optional;
 
-/** Fetches the data of a node's replicas from other nodes. Thread-safe, and never blocks. */
+/**
+ * Copies the data of a replica on this node from another node. The Raft snapshot of an event group
+ * contains no data, so a replica that is new or too far behind to catch up from the log needs such
+ * a copy before it can install the leader's snapshot.
+ *
+ * <p>Implementations are thread-safe and never block.
+ */
 public interface ReplicaCopier {
-  /** For a store that has no other nodes. */
+  /** A copier that does nothing, for a store that has no other nodes to copy from. */
   ReplicaCopier NONE =
       new ReplicaCopier() {
         @Override
@@ -19,12 +25,16 @@ public interface ReplicaCopier {
       };
 
   /**
-   * Brings a replica to at least this batch. Its peer repeats the request for as long as it waits.
+   * Requests that data be copied until the replica has at least the given batch. The replica's peer
+   * repeats this request for as long as it waits for the data.
    *
-   * @param leader becomes the source, unless the copy has one that works
+   * @param leader the peer to copy from, unless the copy already has a working source
    */
   void request(Replica replica, PeerId leader, long batch);
 
-  /** Empty unless a copy is under way and has not yet caught up with its source. */
+  /**
+   * Returns the progress of the replica's copy, or empty if no copy is in progress or the copy has
+   * caught up with its source.
+   */
   Optional<CopyProgress> progressOf(Replica replica);
 }

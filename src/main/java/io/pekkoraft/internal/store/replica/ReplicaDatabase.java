@@ -10,19 +10,26 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * One open database of a replica: its record, its data and its {@link RetainedBatches}.
+ * One open database of a replica. The database contains the replica's key-value data, its {@link
+ * RetainedBatches}, and its <em>record</em> ({@link StoredReplica}), which identifies the last
+ * stored batch.
  *
- * <p>The engine runs without a write-ahead log, because the Raft log already is one. A crash
- * therefore loses some of the latest writes, and any write may turn out to be the last that
- * survives. So the data of a batch and the record go into one atomic write. Example: a replica was
- * flushed at batch 100, and had reached batch 120 at the crash. If the record then says 110, the
- * data is exactly that after batch 110, and the Raft log supplies 111 to 120 again.
+ * <p>The storage engine runs without a write-ahead log, because the Raft log already serves that
+ * purpose. A crash therefore loses some of the latest writes, and any write may turn out to be the
+ * last write that survives. For this reason, the data of a batch and the updated record are stored
+ * in one atomic write. For example, suppose that a replica was flushed at batch 100 and crashed at
+ * batch 120. If the record shows batch 110 after the restart, the data is exactly the state after
+ * batch 110, and batches 111 to 120 are replayed from the Raft log.
  *
- * <p>Its owner orders the calls, and treats any exception like a crash. That is why the fields may
- * change before the write that stores the change. Only {@link #engine} is for any thread.
+ * <p>The owner of this object must serialize its calls and treat any exception like a crash. The
+ * fields can therefore be updated before the write that stores the change. Only {@link #engine} may
+ * be used from any thread.
  */
 final class ReplicaDatabase implements AutoCloseable {
-  /** After releasing this much, the batches are compacted without waiting for new data. */
+  /**
+   * If more than this many bytes of retained batches are deleted at once, their key space is
+   * compacted explicitly, instead of waiting for new writes to trigger a compaction.
+   */
   private static final long LARGE_RELEASE_BYTES = 64 << 20;
 
   private final StorageEngine engine;
@@ -31,12 +38,15 @@ final class ReplicaDatabase implements AutoCloseable {
   private StoredReplica record;
   private boolean hasNewDeletions;
 
-  /** Whether it may hold deletions from before it was opened. */
+  /**
+   * True if the database may contain deleted keys from before it was opened that have not been
+   * compacted.
+   */
   private boolean hasOldDeletions = true;
 
   private boolean hasLargeRelease;
 
-  /** A batch, and the fence after it. */
+  /** A batch to store, together with the id of its group and the group's fence after the batch. */
   record Batch(GroupId group, Fence fence, Mutations mutations) {}
 
   ReplicaDatabase(StoreFiles files, Path directory, SystemClock clock) {
@@ -64,9 +74,9 @@ final class ReplicaDatabase implements AutoCloseable {
   }
 
   /**
-   * Stores consecutive batches in one atomic write.
+   * Stores consecutive batches and the updated replica record in one atomic write.
    *
-   * @param isRetained whether they also go into the backlog
+   * @param isRetained true if the batches are also added to the {@link RetainedBatches}
    */
   void append(List<Batch> batches, boolean isRetained) {
     if (batches.isEmpty()) {
@@ -101,14 +111,17 @@ final class ReplicaDatabase implements AutoCloseable {
     engine.write(record::addTo);
   }
 
-  /** Deletes the retained batches up to this one. */
+  /** Deletes the retained batches up to and including {@code batch}. */
   void release(long batch) {
     var before = backlog.bytes();
     backlog.release(engine, batch);
     hasLargeRelease |= before - backlog.bytes() > LARGE_RELEASE_BYTES;
   }
 
-  /** Hands the data to another group, in whose history the retained batches have no place. */
+  /**
+   * Assigns the data to another group. All retained batches are deleted, because they are not part
+   * of the new group's history.
+   */
   void reassign(GroupId group, Fence fence) {
     release(Long.MAX_VALUE);
     replace(record.at(group, fence));
@@ -118,13 +131,22 @@ final class ReplicaDatabase implements AutoCloseable {
     erasureMark.beginErasure();
   }
 
-  /** Leaves only the mark of the deletions since {@link #beginErasure}. */
+  /**
+   * Records that an erasure has completed. Afterwards, the {@link ErasureMark} covers only the
+   * deletions that were made since {@link #beginErasure}.
+   */
   void endErasure() {
     erasureMark.endErasure();
     replace(record.withErasureMark(erasureMark.oldest()));
   }
 
-  /** Whether a compaction of the data would free space. The caller must then run one. */
+  /**
+   * Returns true if compacting the data may free the space of deleted keys, and resets that state.
+   * If the result is true, the caller must run the compaction.
+   *
+   * @param isUrgent true to also count deletions that may have been made before the database was
+   *     opened
+   */
   boolean takeDeletions(boolean isUrgent) {
     var isDue = hasNewDeletions || isUrgent && hasOldDeletions;
     hasNewDeletions = false;
@@ -132,7 +154,10 @@ final class ReplicaDatabase implements AutoCloseable {
     return isDue;
   }
 
-  /** Like {@link #takeDeletions}, for the backlog. */
+  /**
+   * Returns true if so many retained batches have been deleted that their key space should be
+   * compacted, and resets that state. If the result is true, the caller must run the compaction.
+   */
   boolean takeLargeRelease() {
     var isDue = hasLargeRelease;
     hasLargeRelease = false;

@@ -12,20 +12,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The directory of a replica, {@code state/<group>.<peer>}. It holds numbered generations of the
- * replica's database, of which the highest is live. So each change of the live data is one rename,
- * and a power cut leaves either the old or the new state.
+ * Manages the directory of one replica, {@code state/<group>.<peer>}. The directory contains
+ * numbered databases, and the database with the highest number is the <em>live</em> database, which
+ * the replica currently uses. Replacing or removing the live database therefore takes a single
+ * rename, and a power failure leaves either the old or the new state.
  *
  * <pre>
- *   1767000000000/              a generation
+ *   1767000000000/              a database
  *   checkpoint-1767000360000/   a {@link Checkpoint}, for another node or a backup
  *   copy/                       an {@link UnfinishedCopy} from another node
- *   damaged-1766000000000/      a generation in the {@link Quarantine}
- *   unused/                     a generation before its first or after its last rename
+ *   damaged-1766000000000/      a database in the {@link Quarantine}
+ *   unused/                     a database that is being built or deleted
  * </pre>
  *
- * Numbers begin at the wall clock's milliseconds, so that none is used again after the directory
- * was deleted. Any thread may ask for a path; the other methods are for one thread at a time.
+ * <p>A new number is at least the current wall-clock time in milliseconds, so that numbers are not
+ * reused after the directory has been deleted. Any thread may call the methods that only compute a
+ * path. The other methods must be called by one thread at a time.
  */
 final class ReplicaDirectory {
   static final String DAMAGED = "damaged-";
@@ -38,7 +40,9 @@ final class ReplicaDirectory {
   private long lastNumber;
 
   /**
-   * @param store the directory {@code state}
+   * Creates the object for a replica's directory, without accessing the disk.
+   *
+   * @param store the {@code state} directory within the data directory
    */
   ReplicaDirectory(StoreFiles files, Path store, String group, PeerId peer, SystemClock clock) {
     if (group.contains(".")) {
@@ -49,7 +53,10 @@ final class ReplicaDirectory {
     this.path = store.resolve(group + "." + peer);
   }
 
-  /** Makes something of the group and the peer of each replica's directory. */
+  /**
+   * Lists the replica directories in {@code store}, and returns the result of applying {@code map}
+   * to the group name and the peer id of each directory.
+   */
   static <T> List<T> list(StoreFiles files, Path store, BiFunction<String, PeerId, T> map) {
     return files.listDirectories(store).stream()
         .filter(NAME.asMatchPredicate())
@@ -82,7 +89,7 @@ final class ReplicaDirectory {
     return numbers(CHECKPOINT);
   }
 
-  /** The live generation; empty if the replica has no database. */
+  /** Returns the number of the live database, or empty if the replica has no database. */
   Optional<Long> live() {
     return numbers("").stream().max(Comparator.naturalOrder());
   }
@@ -104,8 +111,11 @@ final class ReplicaDirectory {
   }
 
   /**
-   * Deletes the generations that are not live. The first sync completes the rename of a process
-   * that was killed, which a power cut could otherwise undo after the former generation is gone.
+   * Deletes the numbered databases other than the live database, and the {@code unused} directory.
+   *
+   * <p>The method syncs the directories first, because a killed process may have left a rename that
+   * is not yet durable. A power failure could otherwise undo that rename after the previous
+   * database has been deleted.
    */
   void cleanUp() {
     if (files.list(path).isEmpty()) {
@@ -123,7 +133,10 @@ final class ReplicaDirectory {
     files.sync(path);
   }
 
-  /** Durably makes a closed database the live one, and returns its generation. */
+  /**
+   * Durably makes a closed database the live database by moving it into this directory, and returns
+   * its new database number.
+   */
   long promote(Path database) {
     var number = newNumber();
     files.createDirectory(path);
@@ -132,7 +145,10 @@ final class ReplicaDirectory {
     return number;
   }
 
-  /** Durably moves the live generation, which is closed, out of use, and returns its new path. */
+  /**
+   * Durably moves the live database to the {@link Quarantine}, and returns its new path. The
+   * database must be closed.
+   */
   Path quarantine(long number) {
     var target = path.resolve(DAMAGED + number);
     files.rename(databasePath(number), target);
@@ -140,7 +156,10 @@ final class ReplicaDirectory {
     return target;
   }
 
-  /** Durably deletes the live generation, which is closed. A crash leaves all of it or nothing. */
+  /**
+   * Durably deletes the live database, which must be closed. After a crash, the replica has either
+   * the complete database or no database.
+   */
   void remove(long number) {
     files.delete(unused());
     files.rename(databasePath(number), unused());

@@ -4,12 +4,15 @@ import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import java.util.function.BooleanSupplier;
 
 /**
- * Removes deleted data from the database of one replica, where a deletion alone only hides it. It
- * covers the deletions up to its creation, and only the newest one of a replica may be used. Its
- * methods are listed in the order of their use.
+ * Removes deleted data from the database files of one replica. Deleting a key only hides its value,
+ * so the files must be rewritten before the bytes are gone.
  *
- * <p>If the database is replaced or removed meanwhile, its files are gone, and nothing is left to
- * do. If it fails, the methods throw a {@link StoreException}.
+ * <p>An instance covers the deletions that were made before {@link Replica#beginErasure} created
+ * it. Only the most recent instance of a replica may be used. The methods are declared in the order
+ * in which they must be called.
+ *
+ * <p>If the database is replaced or removed in the meantime, its files are gone, and the methods
+ * have nothing left to do. If the database fails, the methods throw a {@link StoreException}.
  */
 public final class ReplicaErasure {
   private final Replica replica;
@@ -23,8 +26,9 @@ public final class ReplicaErasure {
   }
 
   /**
-   * Whether the {@link RetainedBatches} still has a write from before this erasure, which may hold
-   * the deleted data too. Dropping it would leave a gap in the archive, so the erasure waits.
+   * Returns true if the {@link RetainedBatches} still contain a write from before this erasure
+   * started. Such a write may also contain the deleted data. Discarding the write would leave a gap
+   * in the archive, so the erasure waits until the write is no longer retained.
    */
   public boolean hasRetainedWrites() {
     return liveDatabase.inspect(this::hasRetainedWrites).orElse(false);
@@ -37,22 +41,28 @@ public final class ReplicaErasure {
   }
 
   /**
-   * A test of whether the read handles that are open now have ended. A rewrite keeps what they see.
+   * Returns a condition that becomes true when all read handles that are open now have been closed.
+   * The erasure must wait for this condition, because a rewrite keeps all data that an open handle
+   * can see.
    */
   public BooleanSupplier whenHandlesEnd() {
     return liveDatabase.inspect(StorageEngine::whenHandlesEnd).orElse(() -> true);
   }
 
   /**
-   * Rewrites all files, and returns a test of whether the former ones are gone. The checkpoints
-   * that exist at that time still have them. Blocks for long.
+   * Rewrites all files of the database, and returns a condition that becomes true when the old
+   * files have been deleted from the database's directory. Existing checkpoints still contain the
+   * old files. This method blocks for a long time.
    */
   public BooleanSupplier rewrite() {
     var areGone = liveDatabase.inspect(StorageEngine::rewrite).orElse(() -> true);
     return () -> liveDatabase.inspect(engine -> areGone.getAsBoolean()).orElse(true);
   }
 
-  /** Durably records that the data has left all files of the node. */
+  /**
+   * Durably records that this erasure is complete. Call this method only after the deleted data has
+   * been removed from all files of the node.
+   */
   public void end() {
     replica.endErasure(liveDatabase);
   }

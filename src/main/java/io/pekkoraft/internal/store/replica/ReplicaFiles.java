@@ -12,8 +12,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Measures and verifies the files of a replica's live database, while its writes go on.
- * Thread-safe. The methods block, and throw a {@link StoreException} if the disk fails.
+ * Measures and verifies the files of a replica's current database while writes continue. For
+ * example, the scrub (the background check for corrupt data) uses this class to verify the
+ * checksums of the database's table files (RocksDB's SST files).
+ *
+ * <p>This class is thread-safe. The methods block, and throw a {@link StoreException} if the disk
+ * fails.
  */
 public final class ReplicaFiles {
   private final StoreFiles files;
@@ -28,22 +32,31 @@ public final class ReplicaFiles {
     return live.get().flatMap(it -> it.inspect(task));
   }
 
-  /** About how many bytes of the disk the data takes. */
+  /**
+   * Returns the approximate disk space, in bytes, that the replica's key-value data uses. Retained
+   * batches are not included.
+   */
   public long diskBytes() {
     return inspect(engine -> engine.estimateSize(DATA)).orElse(0L);
   }
 
-  /** See {@link StorageEngine#size}. */
+  /**
+   * Returns the total size and key count of the database's table files, or zeros if the replica has
+   * no database. See {@link StorageEngine#size}.
+   */
   public StorageEngine.Size size() {
     return inspect(StorageEngine::size).orElse(new StorageEngine.Size(0, 0, 0));
   }
 
-  /** The oldest first. */
+  /** Returns the table files that the database currently uses, oldest first. */
   public List<StoredFile> tables() {
     return inspect(StorageEngine::tables).orElse(List.of());
   }
 
-  /** Reads raw bytes of a table, past the cache. Fails if a compaction has deleted it. */
+  /**
+   * Reads raw bytes from a table file, bypassing the database's cache. Fails if a compaction has
+   * deleted the file.
+   */
   public Bytes readTable(String name, long offset, int maxBytes) {
     return live.get()
         .map(it -> it.directory.resolve(name))
@@ -51,12 +64,18 @@ public final class ReplicaFiles {
         .orElse(Bytes.EMPTY);
   }
 
-  /** Reads a table if the live database has it. Damage stops the peer, as when a read finds it. */
+  /**
+   * Verifies the checksum of a table file, if the current database still uses the file. A corrupt
+   * file stops the peer, just as if a normal read had found the corruption.
+   */
   public void verify(StoredFile table) {
     live.get().ifPresent(it -> it.check(engine -> engine.verify(table)));
   }
 
-  /** Like {@link #verify}, for the files that list the tables. */
+  /**
+   * Verifies the metadata files that list the database's table files. As with {@link #verify}, a
+   * corrupt file stops the peer.
+   */
   public void verifyManifest() {
     live.get().ifPresent(it -> it.check(StorageEngine::verifyManifest));
   }

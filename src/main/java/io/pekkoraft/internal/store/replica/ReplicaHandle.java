@@ -9,7 +9,11 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** The data and the record of a replica at one moment. */
+/**
+ * A {@link ReadHandle} on a snapshot of the storage engine. It provides a replica's key-value data
+ * and its metadata record ({@link StoredReplica}) as of the same moment, and converts failures of
+ * the engine to {@link StoreException}s.
+ */
 final class ReplicaHandle implements ReadHandle, AutoCloseable {
   private final StorageEngine.Handle handle;
   private final long databaseNumber;
@@ -17,7 +21,9 @@ final class ReplicaHandle implements ReadHandle, AutoCloseable {
   private final StoredReplica stored;
 
   /**
-   * @param onFailure returns the exception for the reader
+   * Opens a handle on the current content of a database.
+   *
+   * @param onFailure called when a read fails. It returns the exception to throw to the reader
    */
   ReplicaHandle(
       StorageEngine engine, long databaseNumber, UnaryOperator<StoreException> onFailure) {
@@ -25,7 +31,8 @@ final class ReplicaHandle implements ReadHandle, AutoCloseable {
     this.onFailure = onFailure;
     this.handle = reporting(engine::handle);
     try {
-      // From the read handle itself, so that the data and the last batch belong to the same moment.
+      // Read the record through the same handle, so that the data and the number of the last batch
+      // belong to the same moment.
       this.stored = reporting(() -> StoredReplica.in(handle)).orElse(StoredReplica.NONE);
     } catch (RuntimeException e) {
       handle.close();

@@ -13,9 +13,15 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
-/** Serializes the commands of the event store and their result. */
+/**
+ * The Pekko serializer for the {@link ReplicaCommand}s of an event group and for their response,
+ * the {@link Fence}. The commands are stored in this form in the group's Raft log.
+ */
 public final class ReplicaSerializer extends ManifestSerializer {
-  /** The identifier in {@code reference.conf}. */
+  /**
+   * The serializer id, which must match the entry under {@code serialization-identifiers} in {@code
+   * reference.conf}.
+   */
   public static final int IDENTIFIER = 47004;
 
   private static final String CLAIM = "claim/1";
@@ -53,7 +59,7 @@ public final class ReplicaSerializer extends ManifestSerializer {
     return decode(bytes, manifest);
   }
 
-  /** Reads a command or a fence without an actor system. */
+  /** Deserializes a command or a fence without requiring an actor system. */
   public static Object decode(byte[] bytes, String manifest) throws IOException {
     var buffer = ByteBuffer.wrap(bytes);
     return switch (manifest) {
@@ -70,7 +76,10 @@ public final class ReplicaSerializer extends ManifestSerializer {
     };
   }
 
-  /** The batch that a writer has proposed in a log entry; empty for any other entry. */
+  /**
+   * Returns the batch that a Raft log entry contains, or empty for any other kind of entry. The
+   * batch is what a writer proposed, and the group's {@link Fence} may have rejected it.
+   */
   public static Optional<Batch> batchIn(LogEntry entry) {
     var payload = entry.payload();
     if (entry.kind() != LogEntry.Kind.COMMAND

@@ -17,16 +17,26 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * The state machine of a group whose data is in the event store. Its state object is only the
- * {@link Fence}. Applying a batch queues it for the disk, and does no I/O.
+ * The Raft state machine of an event group, which is a Raft group that stores a share of the event
+ * store's entities.
+ *
+ * <p>The in-memory state is only the {@link Fence}, which decides whether a batch of puts and
+ * deletes is accepted. The data itself is in the database of the local {@link Replica}. Applying an
+ * accepted batch only queues it for that database, and performs no I/O.
  */
 public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
-  /** More than the bytes that a serialized batch has besides its mutations. */
+  /**
+   * An upper bound on the number of bytes that a serialized batch command uses in addition to its
+   * mutations.
+   */
   private static final int MAX_HEADER_BYTES = 1024;
 
   private ReplicaBinding data;
 
-  /** The largest {@link Mutations#size} of a batch. */
+  /**
+   * Returns the maximum {@link Mutations#size}, in bytes, of a batch that a peer with these
+   * settings accepts as one command.
+   */
   public static int maxBatchBytes(PeerSettings settings) {
     var limits = settings.proposals();
     return (int)
@@ -40,7 +50,10 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
     attach(NodeStore.get(system), group, peer);
   }
 
-  /** Attaches this state machine to a store that need not be that of an actor system. */
+  /**
+   * Attaches this state machine to a replica in the given store. The store does not have to belong
+   * to an actor system.
+   */
   public DiskState attach(NodeStore store, String group, PeerId peer) {
     data = store.replica(group, peer).attach();
     return data;

@@ -6,39 +6,54 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Reads the data of one replica on this node. Thread-safe; outlives restarts of the peer. */
+/**
+ * Provides read access to the data of one replica of an event group on this node. The data is a
+ * sorted map of bytes, which changes in numbered batches. An instance is thread-safe, and remains
+ * valid across restarts of the replica's Raft peer.
+ */
 public interface ReplicaStore {
   /**
-   * Runs {@code reader} on a thread of the workload, which may block. Its read handle holds only
-   * committed batches, and is valid until it returns.
+   * Runs {@code reader} on one of the workload's threads, where it may block. The read handle that
+   * is passed to {@code reader} includes only committed batches, and is valid until {@code reader}
+   * returns.
    *
-   * @param minBatch a batch that the handle must include; 0 for any handle
-   * @return fails with a {@link StoreException} if the disk fails or the replica has not applied
-   *     {@code minBatch}, which can also happen while it replays its log after a restart
+   * @param minBatch the number of a batch that the handle must include, or 0 if any state is
+   *     acceptable
+   * @return the result of {@code reader}. The stage fails with a {@link StoreException} if the disk
+   *     fails or if the replica has not applied {@code minBatch}, which can also happen while the
+   *     replica replays its log after a restart
    */
   <T> CompletionStage<T> read(Workload workload, long minBatch, Function<ReadHandle, T> reader);
 
-  /** Reads on the threads of queries. */
+  /**
+   * Runs {@code reader} on one of the threads for queries. See {@link #read(Workload, long,
+   * Function)}.
+   */
   default <T> CompletionStage<T> read(long minBatch, Function<ReadHandle, T> reader) {
     return read(Workload.QUERY, minBatch, reader);
   }
 
   /**
-   * Completes, with the number of the last stored batch, when read handles include {@code batch}.
-   * Fails if the replica is erased first. Cancel the result to stop waiting.
+   * Returns a future that completes, with the number of the last stored batch, as soon as new read
+   * handles include {@code batch}. The future fails if the replica is deleted or closed first.
+   * Cancel the future to stop waiting.
    */
   CompletableFuture<Long> whenStored(long batch);
 
   /**
-   * Why the group's writer must refuse everything but deletions: the disk of this replica or of a
-   * voter that it leads is nearly full. Does not block.
+   * Returns the reason why the group's writer must reject all writes except deletions, or empty if
+   * writes are allowed. Writes are rejected when the disk of this replica, or of a voter that a
+   * quorum needs, is nearly full. This method does not block.
    */
   Optional<String> writeRefusal();
 
   /**
-   * Stops this replica for good, so that it is refilled or refused. Does not block.
+   * Permanently marks the replica's database as damaged, and stops the peer. The replica is then
+   * copied again from another node or, if no other node has a replica, fails to open. This method
+   * does not block.
    *
-   * @param problem continues a sentence whose subject is the data of this replica
+   * @param problem a description that completes a sentence whose subject is the data of this
+   *     replica, such as "ends at batch 7, but the log of its group at batch 5"
    */
   void markDamaged(String problem);
 }

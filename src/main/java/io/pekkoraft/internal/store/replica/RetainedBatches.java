@@ -11,30 +11,42 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * The retained batches of a replica. Its data shows only the latest state, and the Raft log is soon
- * compacted. But the archive needs each change, and so does the reader of a {@link Checkpoint},
- * which must catch up afterwards. So a batch is also stored here, in the same atomic write as its
- * data, until no reader needs it.
+ * Stores the recent batches of a replica for readers that need each individual change.
  *
- * <p>Example: the archive ends with batch 900, a checkpoint was made at 880, and the replica is at
- * 930. The backlog has 881 to 930. When the checkpoint is deleted, it releases 881 to 900.
+ * <p>The replica's data reflects only the latest state, and the Raft log is compacted frequently.
+ * However, the archive (the continuous backup) needs every change, and the receiver of a {@link
+ * Checkpoint} needs the changes after the checkpoint in order to catch up. A batch is therefore
+ * also stored here, in the same atomic write as its data, and is kept until no reader needs it.
+ * {@link BatchRetention} decides which batches are needed.
+ *
+ * <p>For example, suppose that the archive ends with batch 900, a checkpoint was created at batch
+ * 880, and the replica is at batch 930. Batches 881 to 930 are then retained. When the checkpoint
+ * is deleted, batches 881 to 900 are deleted too.
+ *
+ * <p>Each batch is stored as one key and value:
  *
  * <pre>
  *   batch number (8 bytes)  ->  digest after the batch (8 bytes), offset (8 bytes), mutations
  * </pre>
  *
- * The offset is the size of all earlier values, so the size of the backlog follows from its first
- * and last batch. Not thread-safe.
+ * <p>The offset is the total size of all earlier values, so the size of all retained batches can be
+ * computed from the first and the last batch. This class is not thread-safe.
  */
 public final class RetainedBatches {
   private static final int HEADER_BYTES = 2 * Long.BYTES;
 
-  /** More batches are released by one deletion of their range, so that no write waits for long. */
+  /**
+   * The maximum number of batches that are deleted key by key. A larger number of batches is
+   * deleted with a single range deletion, so that other writes do not have to wait long.
+   */
   private static final int MAX_SINGLE_DELETIONS = 8192;
 
   private static final long NO_BATCH = Long.MAX_VALUE;
 
-  /** The lowest kept batch. Later ones are missing if no reader wanted them at their time. */
+  /**
+   * The number of the oldest retained batch, or {@link #NO_BATCH} if no batch is retained. Some
+   * later batches can be missing, if no reader needed them when they were stored.
+   */
   private long first = NO_BATCH;
 
   private long last;
@@ -42,9 +54,11 @@ public final class RetainedBatches {
   private long endOffset;
 
   /**
-   * Consecutive batches. Whatever its limit, a page is empty only if the next batch is not kept.
+   * A page of consecutive retained batches. Regardless of the requested size limit, a page is empty
+   * only if the next batch is not retained.
    *
-   * @param digest after the last of them
+   * @param digest the group's running hash after the last batch of the page. For an empty page,
+   *     this is the hash at the requested position
    */
   public record Page(List<Mutations> batches, long digest) {}
 
@@ -89,12 +103,16 @@ public final class RetainedBatches {
     return endOffset - firstOffset;
   }
 
-  /** Whether it keeps this batch or an earlier one. */
+  /** Returns true if {@code batch} or any earlier batch is retained. */
   boolean hasAnyThrough(long batch) {
     return first != NO_BATCH && first <= batch;
   }
 
-  /** Keeps the batch that has led to {@code fence}. */
+  /**
+   * Retains a batch by adding it to the atomic write {@code changes}.
+   *
+   * @param fence the group's fence after the batch, which provides the batch's number and digest
+   */
   void add(Fence fence, Mutations batch, StorageEngine.Changes changes) {
     var value = ByteBuffer.allocate(HEADER_BYTES + batch.size());
     batch.bytes().copyTo(value.putLong(fence.digest()).putLong(endOffset));
@@ -104,7 +122,7 @@ public final class RetainedBatches {
     endOffset += value.capacity();
   }
 
-  /** Deletes the batches up to this one. */
+  /** Deletes the retained batches up to and including {@code batch}. */
   void release(StorageEngine engine, long batch) {
     if (!hasAnyThrough(batch)) {
       return;
@@ -123,7 +141,10 @@ public final class RetainedBatches {
     }
   }
 
-  /** Whether a kept batch up to this one has a write, and thus maybe a payload. */
+  /**
+   * Returns true if a retained batch up to and including {@code batch} contains a write marker, and
+   * may therefore contain a payload.
+   */
   static boolean hasWriteThrough(StorageEngine.Handle handle, long batch) {
     var writeMarkers = new ArrayList<Mutations.WriteMarker>();
     handle.scan(

@@ -9,14 +9,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when the replicas of a node are compacted. An LSM tree frees deleted data only while it
- * merges new data, so without this a quiet node would keep it, and so would a node that refuses
- * writes. Not thread-safe.
+ * Decides when to compact the databases of a node's replicas in order to free the disk space of
+ * deleted data.
+ *
+ * <p>An LSM tree such as RocksDB frees deleted data only when new writes trigger a compaction.
+ * Without explicit compactions, an idle node would never free that space, and neither would a node
+ * that rejects writes because its disk is full. This class is not thread-safe.
  */
 final class SpaceReclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
 
-  /** While the disk has space, compactions after deletions take about 1 % of the time. */
+  /**
+   * The ratio of the pause after a compaction to the duration of the compaction. While the disk has
+   * enough space, this limits the compactions for deleted data to about 1% of the time.
+   */
   private static final int PAUSE_FACTOR = 100;
 
   private static final long MIN_PAUSE_NANOS = Duration.ofSeconds(30).toNanos();
@@ -30,7 +36,11 @@ final class SpaceReclaimer {
     this.nanoTime = nanoTime;
   }
 
-  /** Called regularly. */
+  /**
+   * Deletes the checkpoints and retained batches that are no longer needed, and compacts the
+   * replicas that have deleted data. The compactions are skipped during the pause after a previous
+   * compaction, unless the disk is nearly full. This method is called periodically.
+   */
   void reclaim(Collection<Replica> replicas) {
     forEach(replicas, Replica::deleteUnneeded);
     var start = nanoTime.getAsLong();
@@ -49,7 +59,10 @@ final class SpaceReclaimer {
         });
   }
 
-  /** The failure of one replica must not keep the others from freeing space. */
+  /**
+   * Runs a task for each replica. A {@link StoreException} is only logged, so that the failure of
+   * one replica does not prevent the other replicas from freeing space.
+   */
   private static void forEach(Collection<Replica> replicas, Consumer<Replica> task) {
     for (var replica : replicas) {
       try {

@@ -5,7 +5,11 @@ import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import java.util.function.Supplier;
 
-/** The event store of this node cannot serve a request. Another replica may be able to. */
+/**
+ * Thrown if the event store on this node cannot serve a request, for example because the disk has
+ * failed or the replica has been removed. A replica on another node may still be able to serve the
+ * request.
+ */
 public final class StoreException extends DiskState.Unavailable {
   private static final long serialVersionUID = 1L;
 
@@ -25,7 +29,10 @@ public final class StoreException extends DiskState.Unavailable {
         e instanceof StorageEngine.Failure ? e.getMessage() : "The event store failed: " + e, e);
   }
 
-  /** Runs an operation, and throws a failure of the disk as an exception of this class. */
+  /**
+   * Runs an operation and returns its result. A {@code StorageEngine.Failure} is rethrown as a
+   * {@code StoreException}.
+   */
   static <T> T translating(Supplier<T> operation) {
     try {
       return operation.get();

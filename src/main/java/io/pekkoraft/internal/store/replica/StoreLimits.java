@@ -3,9 +3,17 @@ package io.pekkoraft.internal.store.replica;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Divides the limits of a node evenly among the replicas that run on it. Thread-safe. */
+/**
+ * Computes the memory and disk space limits of each replica on a node. The node's limits for queued
+ * batches and for batches that are retained for the archive are divided evenly among the replicas
+ * that run on the node. This class is thread-safe.
+ */
 final class StoreLimits {
-  /** Comes out of the reserve, so that a nearly full node can still hand its replicas over. */
+  /**
+   * The number of bytes of batches that a replica may retain for its checkpoints even if the disk
+   * has no spare space. This space is taken from the disk's reserve, so that the replicas of a
+   * nearly full node can still be copied to other nodes.
+   */
   private static final long MIN_CHECKPOINT_BACKLOG_BYTES = 64 << 20;
 
   private final NodeStore.Environment environment;
@@ -32,17 +40,28 @@ final class StoreLimits {
     return bytes / Math.max(1, replicas.size());
   }
 
-  /** The size of a replica's queued batches at which its peer pauses. */
+  /**
+   * Returns the size, in bytes, of a replica's queued batches at which its peer pauses applying
+   * entries.
+   */
   long queueBytes() {
     return Math.max(1, shareOf(environment.maxQueuedBytes()));
   }
 
-  /** What a replica retains for the archive at most; nothing unless it is positive. */
+  /**
+   * Returns the maximum size, in bytes, of the batches that a replica retains for the archive. If
+   * the result is zero or negative, the replica retains no batches for the archive.
+   */
   long archiveBytes() {
     return shareOf(Math.min(maxArchiveBytes, environment.spareBytes().getAsLong()));
   }
 
-  /** What a replica retains for its checkpoints at most: half of the space that was spare. */
+  /**
+   * Returns the maximum size, in bytes, of the batches that a replica retains for its checkpoints.
+   * The limit is the current spare disk space, but at least {@link #MIN_CHECKPOINT_BACKLOG_BYTES}.
+   * The spare space shrinks as the retained batches grow, so the limit is reached when they use
+   * half of the space that was originally spare.
+   */
   long checkpointBytes() {
     return Math.max(MIN_CHECKPOINT_BACKLOG_BYTES, environment.spareBytes().getAsLong());
   }

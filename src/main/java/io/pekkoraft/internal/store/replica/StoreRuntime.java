@@ -25,7 +25,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the event store of an actor system on RocksDB, with real threads and the system's clock. */
+/**
+ * Creates the production {@link NodeStore} of an actor system, which uses RocksDB, real threads and
+ * the system's clock. This class sizes the store's memory, starts its thread pools and the periodic
+ * tasks that measure and reclaim disk space, and closes the store when the actor system terminates.
+ */
 public final class StoreRuntime {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
   private static final String MIN_FREE_SPACE = "pekko-raft.event-store.min-free-space";
@@ -34,7 +38,8 @@ public final class StoreRuntime {
   private static final long RECLAIM_INTERVAL_MILLIS = 1000;
 
   /**
-   * How long applied batches gather for one write. No reply waits for it: the journal has made them
+   * How long applied batches accumulate before they are written to the database together. This
+   * delay does not slow down any response, because the Raft log has already made the batches
    * durable, and a reader that needs them writes them itself.
    */
   private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -47,7 +52,8 @@ public final class StoreRuntime {
 
   private StoreRuntime(ActorSystem<?> system) {
     this.system = system;
-    // The store must not outlive a journal whose content ends with the actor system.
+    // With an in-memory journal, use a temporary directory, because the store's data must not
+    // outlive the Raft log.
     this.isTemporary =
         TestPlugins.JOURNALS_IN_MEMORY.contains(
             PeerSettings.create(system).wal().journalPluginId());
@@ -55,7 +61,10 @@ public final class StoreRuntime {
     this.directory = Path.of(dataDirectory, StorageEngine.DIRECTORY).toAbsolutePath();
   }
 
-  /** The setting {@code min-free-space}, for a disk of this size. */
+  /**
+   * Returns the value of the {@code min-free-space} setting in bytes, for a disk with a capacity of
+   * {@code totalBytes}. The value {@code auto} means a quarter of the disk, but at most 2 GiB.
+   */
   public static long minFreeBytes(ActorSystem<?> system, long totalBytes) {
     var config = system.settings().config();
     return config.getString(MIN_FREE_SPACE).equals("auto")
@@ -107,8 +116,8 @@ public final class StoreRuntime {
   }
 
   private Executor pool(String name, int size) {
-    // After the shutdown, a task runs on its caller's thread, and fails because the store is
-    // closed.
+    // After the pool has been shut down, run a task on the caller's thread. The task then fails
+    // because the store is closed.
     var pool =
         new ThreadPoolExecutor(
             size,
@@ -142,21 +151,26 @@ public final class StoreRuntime {
     };
   }
 
-  /** For one thread at a time. */
+  /**
+   * Measures the free disk space, updates {@link #spareBytes}, and logs when the disk becomes
+   * nearly full or has enough space again. Only one thread may call this method at a time.
+   */
   private void measureSpace() {
-    // A new node has no directory yet.
+    // Measure the nearest existing ancestor, because the directory does not exist yet on a new
+    // node.
     var volume = directory.toFile();
     while (!volume.exists() && volume.getParentFile() != null) {
       volume = volume.getParentFile();
     }
     var total = volume.getTotalSpace();
     if (total == 0) {
-      return; // The file system does not tell.
+      return; // The file system does not report its size.
     }
     var free = volume.getUsableSpace();
     var reserve = minFreeBytes(system, total);
     var wasFull = spareBytes < 0;
-    // The margin keeps the state from changing with each file that is written or deleted.
+    // A full disk must regain an extra margin before it stops counting as full, so that the state
+    // does not flip with each file that is written or deleted.
     spareBytes = free - reserve - (wasFull ? reserve / 16 : 0);
     if (spareBytes < 0 && !wasFull) {
       LOG.error(

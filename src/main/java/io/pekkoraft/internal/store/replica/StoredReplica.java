@@ -15,13 +15,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The record of a replica. It lies in the replica's database, and is written atomically with the
- * data, so it also travels with a {@link Checkpoint}.
+ * The metadata record of a replica, which identifies the group and the batch to which the replica's
+ * data belongs. The record is stored in the replica's database and is written atomically with the
+ * data, so it is also part of every {@link Checkpoint}.
  *
- * @param fence the fence after the last stored batch
- * @param isCopy whether the data came from another replica, and no comparison has confirmed it yet
- * @param erasureMark the time of the oldest deletion whose data may still be in the files
- * @param lastScrub when all data was last compared with the other replicas
+ * @param fence the group's fence after the last stored batch
+ * @param isCopy true if the data was copied from another replica, and the scrub (the background
+ *     check for corrupt data) has not confirmed it yet
+ * @param erasureMark the time of the oldest deletion whose data may still be in the files, or empty
+ *     if there is no such deletion. See {@link ErasureMark}
+ * @param lastScrub the start time of the last scrub pass that checked all data and found it
+ *     correct, which includes the comparison with any other replicas
  */
 public record StoredReplica(
     GroupId group,
@@ -29,7 +33,7 @@ public record StoredReplica(
     boolean isCopy,
     Optional<Instant> erasureMark,
     Optional<Instant> lastScrub) {
-  /** A replica without a batch. */
+  /** The record of a replica that has not stored any batch. */
   static final StoredReplica NONE =
       new StoredReplica(GroupId.NONE, Fence.INITIAL, false, Optional.empty(), Optional.empty());
 
@@ -37,12 +41,17 @@ public record StoredReplica(
   private static final byte VERSION = 3;
   private static final long NO_TIME = Long.MIN_VALUE;
 
-  /** Empty for a new database. */
+  /**
+   * Reads the record through a handle. Returns empty for a new database, which has no record yet.
+   */
   static Optional<StoredReplica> in(StorageEngine.Handle handle) {
     return handle.get(RECORD, KEY).map(StoredReplica::decode);
   }
 
-  /** The record of a database. */
+  /**
+   * Reads the record of a database, or returns {@link #NONE} if the database is empty. If the
+   * database has data but no record, this method marks it as damaged and throws an exception.
+   */
   static StoredReplica of(StorageEngine engine) {
     try (var handle = engine.handle()) {
       var record = in(handle);
@@ -54,17 +63,20 @@ public record StoredReplica(
   }
 
   /**
-   * Checks all files of the live databases of a stopped node, and changes none.
+   * Verifies all files of the current database of each replica on a stopped node, without modifying
+   * any file.
    *
-   * @param store the directory {@code state}
-   * @return the records of the replicas with data, by {@code group/peer}
+   * @param store the {@code state} directory within the node's data directory
+   * @return the records of the replicas that have stored at least one batch, keyed by {@code
+   *     group/peer}
    */
   public static Map<String, StoredReplica> verifyAll(StoreFiles files, Path store) {
     var records = new TreeMap<String, StoredReplica>();
     for (var id : ReplicaDirectory.list(files, store, Map::entry)) {
       var directory =
           new ReplicaDirectory(files, store, id.getKey(), id.getValue(), SystemClock.JDK);
-      // A kill can leave a new database without its first files.
+      // Skip a database without its initial files, which a process can leave if it is killed while
+      // creating the database.
       var live = directory.live().map(directory::databasePath).filter(it -> hasData(files, it));
       if (live.isPresent()) {
         try (var engine = files.openReadOnly(live.get())) {

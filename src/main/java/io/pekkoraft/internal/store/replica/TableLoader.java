@@ -8,13 +8,21 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Fills the replicas in {@link NewStore}s with sorted pages. It builds each table once, and the
- * other replicas of the group get copies of the file. While the caller reads a page, one thread
- * adds the previous page to a table, and another copies the previous table. For one caller at a
- * time.
+ * Bulk-loads sorted pages of keys and values into the {@link NewStore}s of a restore.
+ *
+ * <p>The loader writes the pages of each group into table files (RocksDB's SST files), which the
+ * databases ingest as they are. It builds each table file only once, and the group's other replicas
+ * receive copies of the file. The work is pipelined: while the caller reads a page, one thread adds
+ * the previous page to a table file, and another thread copies the previous table file into the
+ * databases.
+ *
+ * <p>Only one thread may use a loader at a time.
  */
 public final class TableLoader implements AutoCloseable {
-  /** Before compression. The files are then about as large as those of a compaction. */
+  /**
+   * The default size of a table file before compression, in bytes. The compressed files are then
+   * about as large as the files that a compaction produces.
+   */
   public static final int TABLE_BYTES = 64 << 20;
 
   private final Function<String, List<NewStore>> replicasOf;
@@ -22,11 +30,20 @@ public final class TableLoader implements AutoCloseable {
   private final PipelineStage building = new PipelineStage("restore-build");
   private final PipelineStage ingesting = new PipelineStage("restore-ingest");
 
-  /** By group. A restore into other groups divides each page among several. */
+  /**
+   * The table file that is being built for each group, keyed by group name. Several files can be
+   * open at once, because a restore into a different set of groups divides each page among several
+   * groups.
+   */
   private final Map<String, OpenTable> open = new TreeMap<>();
 
   /**
-   * @param replicasOf by the name of their group; the pages of a group without one are ignored
+   * Creates a loader.
+   *
+   * @param replicasOf returns the databases to fill for a group name. The pages of a group without
+   *     any database are ignored
+   * @param tableBytes the uncompressed size, in bytes, at which a table file is complete and is
+   *     ingested
    */
   public TableLoader(Function<String, List<NewStore>> replicasOf, int tableBytes) {
     this.replicasOf = replicasOf;
@@ -34,9 +51,10 @@ public final class TableLoader implements AutoCloseable {
   }
 
   /**
-   * Adds a page.
+   * Adds a page of keys and values to a group.
    *
-   * @param puts follow all keys that the group has got since the last {@link #finish}
+   * @param puts the keys and values in ascending key order. The keys must be greater than all keys
+   *     that have been added to the group since the last call to {@link #finish}
    */
   public void add(String group, Mutations puts) {
     if (replicasOf.apply(group).isEmpty()) {
@@ -52,7 +70,10 @@ public final class TableLoader implements AutoCloseable {
         });
   }
 
-  /** Blocks until all pages so far are durable in all replicas, and throws if any has failed. */
+  /**
+   * Blocks until all pages added so far are durable in all replicas. Throws an exception if any
+   * page could not be loaded.
+   */
   public void finish() {
     building.await();
     open.values().forEach(table -> ingesting.start(table::ingest));
@@ -60,7 +81,10 @@ public final class TableLoader implements AutoCloseable {
     ingesting.await();
   }
 
-  /** The stores delete the unfinished tables when they close. */
+  /**
+   * Stops the loader's threads. Unfinished table files are deleted when their {@link NewStore} is
+   * closed.
+   */
   @Override
   public void close() {
     building.close();

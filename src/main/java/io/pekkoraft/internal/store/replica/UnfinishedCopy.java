@@ -13,15 +13,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The files of another replica's {@link Checkpoint}, as far as they have arrived.
+ * The files of another replica's {@link Checkpoint} that this node has received so far. Once all
+ * files have arrived, {@link Replica#switchToCopy} turns them into the replica's database.
  *
- * <p>Two replicas have files of equal name with other content, and a crash can leave half a file.
- * So a file gets its final name only when its checksum is right and it is synced, and that name
- * includes its size and checksum. A copy therefore resumes without reading anything again, even
- * from another checkpoint.
+ * <p>A file name alone does not prove that a file is the right one: two replicas can have files
+ * with the same name but different content, and a crash can leave a partial file. A file therefore
+ * receives its final name only after its checksum has been verified and it has been synced, and the
+ * final name includes the size and the checksum. As a result, an interrupted copy can resume
+ * without rereading the files that it already has, even if it resumes from a different checkpoint.
  *
- * <p>The methods block, and throw a {@link StorageEngine.Failure} if the disk fails or the copy was
- * discarded. Different files may be received by different threads.
+ * <p>The methods block, and throw a {@link StorageEngine.Failure} if the disk fails or the copy has
+ * been discarded. Different threads may receive different files concurrently.
  */
 public final class UnfinishedCopy {
   private final StoreFiles files;
@@ -34,7 +36,10 @@ public final class UnfinishedCopy {
     this.checkpoint = checkpoint;
   }
 
-  /** Begins or resumes a copy. It deletes the files that the checkpoint does not have. */
+  /**
+   * Starts or resumes a copy of a checkpoint in the given directory. Files from an earlier attempt
+   * are deleted unless they are complete and also belong to this checkpoint.
+   */
   static UnfinishedCopy begin(StoreFiles files, Path directory, Checkpoint checkpoint) {
     files.createDirectory(directory);
     var copy = new UnfinishedCopy(files, directory, checkpoint);
@@ -43,7 +48,10 @@ public final class UnfinishedCopy {
     return copy;
   }
 
-  /** The copy that an earlier process has left, if any. */
+  /**
+   * Returns the copy that an earlier process has left in a directory, or empty if there is no copy.
+   * A directory with files but without a valid manifest is deleted.
+   */
   static Optional<UnfinishedCopy> load(StoreFiles files, Path directory) {
     var found = Checkpoint.readFrom(files, directory);
     if (found.isEmpty() && !files.list(directory).isEmpty()) {
@@ -52,7 +60,10 @@ public final class UnfinishedCopy {
     return found.map(checkpoint -> new UnfinishedCopy(files, directory, checkpoint));
   }
 
-  /** How many bytes have arrived in the directory of a copy. */
+  /**
+   * Returns the number of bytes that have been received in the directory of a copy, including
+   * partial files.
+   */
   static long bytesIn(StoreFiles files, Path directory) {
     return files.list(directory).stream()
         .filter(name -> !Checkpoint.isManifest(name))
@@ -64,7 +75,10 @@ public final class UnfinishedCopy {
     return file.name() + "." + file.size() + "." + Integer.toHexString(file.checksum());
   }
 
-  /** Durably deletes all other files but the manifest. */
+  /**
+   * Durably deletes all files of the copy except the manifest and the complete files that are
+   * listed in {@code kept}.
+   */
   void keepOnly(List<StoredFile> kept) {
     var names = kept.stream().map(UnfinishedCopy::finalName).collect(Collectors.toSet());
     for (var name : files.list(directory)) {
@@ -84,14 +98,18 @@ public final class UnfinishedCopy {
     return checkpoint.files().stream().filter(file -> !present.contains(finalName(file))).toList();
   }
 
-  /** Begins a file at its first byte. */
+  /**
+   * Starts receiving a file from its first byte. Any partial content from an earlier attempt is
+   * discarded.
+   */
   public FileSink receive(StoredFile file) {
     return new FileSink(file);
   }
 
   /**
-   * Durably builds the database in an empty directory, and marks it as a copy. This object keeps
-   * its own links, so a crash before the switch costs no file.
+   * Durably builds a database from the received files in an empty directory, and marks the database
+   * as a copy in its replica record. The files are hard-linked rather than moved, so a crash before
+   * the replica switches to the new database does not lose any received file.
    */
   void buildIn(Path target, SystemClock clock) {
     files.createDirectory(target);
@@ -108,7 +126,10 @@ public final class UnfinishedCopy {
     }
   }
 
-  /** Takes the bytes of one file in their order. Not thread-safe. */
+  /**
+   * Receives the bytes of one file in order, and verifies the file when it is complete. This class
+   * is not thread-safe.
+   */
   public final class FileSink {
     private final StoredFile file;
     private final Path unfinished;
@@ -121,15 +142,17 @@ public final class UnfinishedCopy {
       files.delete(unfinished);
     }
 
-    /** How many bytes it has. */
+    /** Returns the number of bytes received so far, which is the file offset of the next byte. */
     public long offset() {
       return offset;
     }
 
     /**
-     * Returns whether the file is complete.
+     * Appends the next bytes of the file, and returns true if the file is now complete and durable.
+     * Empty content signals the end of the file.
      *
-     * @throws IllegalArgumentException if its size or checksum is wrong; it is then still missing
+     * @throws IllegalArgumentException if the finished file has the wrong size or checksum. The
+     *     received bytes are then discarded, and the file still counts as missing
      */
     public boolean append(Bytes content) {
       files.append(unfinished, content);

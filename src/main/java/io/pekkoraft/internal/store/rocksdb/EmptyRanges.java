@@ -9,48 +9,65 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers ranges of a database that have only deleted keys, so that scans can jump over them.
- * Thread-safe.
+ * Remembers the key ranges of a database that contain only deleted keys, so that a {@link
+ * JumpingScan} can skip them.
  *
- * <p>A deleted key stays as a tombstone until a compaction, and an iterator passes each one. An
- * index on "last seen" whose 2 000 rows were updated a million times has its live entries behind
- * hundreds of thousands of tombstones, so each read of its first page takes up to 100 ms. With this
- * class, one scan passes them, and the next passes only those that are new.
+ * <p>A deleted key remains in RocksDB as a tombstone until a compaction removes it, and an iterator
+ * has to step over each tombstone. For example, consider an index on a "last seen" field whose
+ * 2,000 rows have been updated a million times. Its live entries come after hundreds of thousands
+ * of tombstones, so each read of its first page takes up to 100 ms. With this class, one scan steps
+ * over these tombstones, and later scans step over only the new ones.
  *
- * <p>A wrong range would hide keys. So each is first <em>watched</em>: from then on, a put cuts it
- * before the key can be read. It is <em>proven</em> by a scan whose snapshot has all writes that
- * began before the watch, and only snapshots at least as new as that one jump over it.
+ * <p>A range that was wrongly recorded as empty would hide keys, so a range goes through two
+ * stages. First it is <em>watched</em>: from then on, a put into the range shrinks the range before
+ * the new key becomes readable. Then it is <em>proven</em> by a scan that finds no key in it,
+ * provided that the scan's snapshot includes all writes that started before the range was watched.
+ * A scan skips a proven range only if its snapshot is at least as new as the snapshot of the proof.
+ *
+ * <p>Writes are numbered in the order in which they start. This class is thread-safe.
  */
 final class EmptyRanges {
   private static final int MAX_RANGES = 1024;
   private static final long UNPROVEN = Long.MAX_VALUE;
 
-  /** By their first keys. They do not overlap. */
+  /** The watched and proven ranges, keyed by their first key. The ranges do not overlap. */
   private final NavigableMap<byte[], Range> ranges = new TreeMap<>(Arrays::compareUnsigned);
 
   private long writesBegun;
   private int writesUnderWay;
 
-  /** All writes up to this number have ended. */
+  /** A write number such that all writes up to and including this number have completed. */
   private long writesEnded;
 
   private long uses;
 
-  /** A snapshot has all writes up to the first number, and none after the second. */
+  /**
+   * Bounds on which writes a RocksDB snapshot includes. The snapshot includes all writes with
+   * numbers up to {@code atLeast}, and no write with a number above {@code atMost}.
+   */
   record Age(long atLeast, long atMost) {}
 
-  /** Keys from {@code from} up to but not including {@code to}, and the direction of their scan. */
+  /**
+   * The keys from {@code from} up to but not including {@code to}, together with the direction in
+   * which they are scanned.
+   */
   record Span(byte[] from, byte[] to, boolean isBackward) {
     boolean isEmpty() {
       return Arrays.compareUnsigned(from, to) >= 0;
     }
 
-    /** What a scan has left when it has visited a key. */
+    /**
+     * Returns the part of this span that remains to be scanned after the scan has visited {@code
+     * key}.
+     */
     Span after(byte[] key) {
       return isBackward ? new Span(from, key, true) : new Span(next(key), to, false);
     }
 
-    /** What a scan has passed when it arrives at a key, which may lie beyond the span. */
+    /**
+     * Returns the part of this span that a scan passes before it reaches {@code key}. The key may
+     * be beyond the end of the span.
+     */
     Span before(byte[] key) {
       return isBackward
           ? new Span(higher(from, next(key)), to, true)
@@ -58,7 +75,10 @@ final class EmptyRanges {
     }
   }
 
-  /** A put cuts off the side that is far from where its scan began. */
+  /**
+   * A key range that is watched, and possibly proven to be empty. A put into the range shrinks it
+   * to the part that its scan passes before reaching the new key.
+   */
   static final class Range {
     private Span span;
     private final long watchedSince;
@@ -71,14 +91,21 @@ final class EmptyRanges {
     }
   }
 
-  /** Precedes each write. If the result is false, the write need not report its puts. */
+  /**
+   * Registers the start of a write, and must be called before each write. Returns true if the write
+   * must report each of its keys to {@link #put}, or false if there are no ranges that the write
+   * could affect.
+   */
   synchronized boolean beginWrite() {
     writesBegun++;
     writesUnderWay++;
     return !ranges.isEmpty();
   }
 
-  /** Precedes the write of the key. */
+  /**
+   * Shrinks the range that contains {@code key}, if any, so that it excludes the key. Must be
+   * called before the key is written.
+   */
   synchronized void put(byte[] key) {
     var range = rangeAt(new Span(key, next(key), false));
     if (range != null) {
@@ -86,7 +113,10 @@ final class EmptyRanges {
     }
   }
 
-  /** Precedes a write whose keys are unknown. */
+  /**
+   * Forgets all ranges. Must be called before a write whose keys are not reported individually,
+   * such as the ingestion of a table file.
+   */
   synchronized void clear() {
     ranges.clear();
   }
@@ -97,17 +127,27 @@ final class EmptyRanges {
     }
   }
 
-  /** Read it before a snapshot is taken, for its {@link Age#atLeast}. */
+  /**
+   * Returns a write number up to which all writes have completed. Call this method before taking a
+   * snapshot, to obtain the snapshot's {@link Age#atLeast}.
+   */
   synchronized long writesEnded() {
     return writesEnded;
   }
 
-  /** Read it after a snapshot is taken, for its {@link Age#atMost}. */
+  /**
+   * Returns the number of the last write that has started. Call this method after taking a
+   * snapshot, to obtain the snapshot's {@link Age#atMost}.
+   */
   synchronized long writesBegun() {
     return writesBegun;
   }
 
-  /** The rest of a scan behind the proven ranges at its beginning; empty if there are none. */
+  /**
+   * Skips the proven ranges at the start of a scan, and returns the span that remains to be
+   * scanned. Returns empty if the scan does not start in a proven range that is valid for the given
+   * snapshot.
+   */
   synchronized Optional<Span> jump(Span scan, Age snapshot) {
     var rest = scan;
     for (var range = rangeAt(rest);
@@ -122,7 +162,11 @@ final class EmptyRanges {
     return rest == scan ? Optional.empty() : Optional.of(rest);
   }
 
-  /** Returns the range with which a scan begins. Unless there is one, it begins to watch one. */
+  /**
+   * Returns the range in which a scan starts. If there is no such range, this method starts
+   * watching a new range, which extends from the start of the scan to the next existing range or to
+   * the end of the scan.
+   */
   synchronized Range watch(Span scan) {
     var range = rangeAt(scan);
     if (range == null) {
@@ -145,7 +189,12 @@ final class EmptyRanges {
     return range;
   }
 
-  /** Reports that a scan has found no key in a span that begins within a watched range. */
+  /**
+   * Reports that a scan has found no key in the span {@code empty}, which starts within a watched
+   * range. The range shrinks to its intersection with that span, and becomes proven if the scan's
+   * snapshot includes all writes that started before the range was watched. Does nothing if the
+   * range has been removed or is already proven.
+   */
   synchronized void passed(Range range, Span empty, Age snapshot) {
     if (ranges.get(range.span.from) != range || range.provenAt != UNPROVEN) {
       return;
@@ -161,8 +210,10 @@ final class EmptyRanges {
   }
 
   /**
-   * A run of tombstones that grows would become a chain of ranges. The newest stays apart, or the
-   * scans with a slightly older snapshot could use none of them.
+   * Merges the two adjacent proven ranges that precede a newly proven range, if they exist. Without
+   * merging, a growing run of tombstones would become a long chain of ranges. The newest range is
+   * not merged, because scans with a slightly older snapshot could then not use any part of the
+   * merged range.
    */
   private void joinPredecessors(Range newest) {
     var second = provenPredecessor(newest);
@@ -176,7 +227,10 @@ final class EmptyRanges {
     }
   }
 
-  /** The adjacent range that a scan passes before this one. */
+  /**
+   * Returns the adjacent proven range that a scan passes immediately before {@code range}, or null
+   * if there is no such range.
+   */
   private @Nullable Range provenPredecessor(Range range) {
     var span = range.span;
     var other = span.isBackward ? ranges.get(span.to) : valueOf(ranges.lowerEntry(span.from));
@@ -184,7 +238,10 @@ final class EmptyRanges {
     return isAdjacent && other.provenAt != UNPROVEN ? other : null;
   }
 
-  /** The range that has the first key which a scan would visit. */
+  /**
+   * Returns the range that contains the position at which a scan starts, or null if there is no
+   * such range.
+   */
   private @Nullable Range rangeAt(Span scan) {
     var range =
         valueOf(scan.isBackward ? ranges.lowerEntry(scan.to) : ranges.floorEntry(scan.from));

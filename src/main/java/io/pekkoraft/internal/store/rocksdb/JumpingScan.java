@@ -6,14 +6,24 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scan that uses and extends the {@link EmptyRanges}. It consults them only when RocksDB has
- * given up in a run of tombstones, so a range without such runs costs what it always does.
+ * A scan that skips long runs of tombstones (deleted keys that have not been compacted yet) with
+ * the help of {@link EmptyRanges}, and records the new runs that it finds.
+ *
+ * <p>The scan lets RocksDB step over at most {@link #MAX_SKIPPED} consecutive tombstones, and
+ * consults the known empty ranges only when RocksDB aborts at that limit. A scan over a range
+ * without long runs therefore costs no more than an ordinary scan.
  */
 final class JumpingScan {
-  /** RocksDB passes them in about 0.1 ms. */
+  /**
+   * The number of consecutive tombstones after which RocksDB aborts an iteration. Stepping over
+   * this many tombstones takes about 0.1 ms.
+   */
   static final int MAX_SKIPPED = 256;
 
-  /** One pass of an iterator over a snapshot. It returns false if it has given up. */
+  /**
+   * Runs one RocksDB iterator over a span of the scan's snapshot. {@code run} returns false if the
+   * iterator aborted after {@code maxSkipped} consecutive tombstones.
+   */
   interface Pass {
     boolean run(Span span, int maxSkipped, BiPredicate<byte[], byte[]> visitor);
   }
@@ -44,7 +54,11 @@ final class JumpingScan {
     }
   }
 
-  /** Visits the next key, however far away it is, and returns what is left after it. */
+  /**
+   * Visits the next key, regardless of how many tombstones precede it, and reports the keyless part
+   * of the span to {@link EmptyRanges}. Returns the span that remains after that key. If there is
+   * no further key, the scan is marked as finished.
+   */
   private Span passTombstones(Span span) {
     if (span.isEmpty()) {
       return span;

@@ -19,14 +19,21 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The real disk, with RocksDB. All databases that one instance opens share its memory. Its monitor
- * only guards the claims and the creation of that memory.
+ * The production implementation of {@link StoreFiles}, which uses the local file system and opens
+ * databases with RocksDB. All databases that one instance opens share one budget of native memory
+ * for their cache and write buffers.
+ *
+ * <p>The object's monitor guards only the directory locks and the shared memory, so ordinary file
+ * operations run concurrently.
  */
 public final class LocalFiles implements StoreFiles {
   private final long memoryBytes;
   private final Map<Path, DirectoryLock> claims = new HashMap<>();
 
-  /** Created with the first database, because it needs the native library. */
+  /**
+   * The native memory that the databases share. It is created when the first database is opened,
+   * because creating it requires RocksDB's native library.
+   */
   private Optional<SharedMemory> memory = Optional.empty();
 
   private boolean isClosed;
@@ -40,7 +47,10 @@ public final class LocalFiles implements StoreFiles {
   }
 
   /**
-   * @param memoryBytes the limit for the native memory of buffers and caches
+   * Creates an instance, without loading RocksDB's native library.
+   *
+   * @param memoryBytes the limit, in bytes, on the native memory for the write buffers and caches
+   *     of all databases together
    */
   public LocalFiles(long memoryBytes) {
     this.memoryBytes = memoryBytes;
@@ -209,7 +219,11 @@ public final class LocalFiles implements StoreFiles {
     return new RocksEngine(this, directory, /* isWritable= */ false);
   }
 
-  /** Under the monitor, because options that refer to closed memory would crash the JVM. */
+  /**
+   * Creates the RocksDB options for a new database, and loads the native library if necessary. This
+   * method is synchronized with {@link #close}, because options that refer to closed native memory
+   * would crash the JVM.
+   */
   synchronized RocksOptions newOptions(boolean isWritable) {
     requireOpen();
     if (memory.isEmpty()) {
@@ -220,7 +234,7 @@ public final class LocalFiles implements StoreFiles {
     return new RocksOptions(memory.get(), isWritable);
   }
 
-  /** The native memory that the cache and the write buffers take now, in bytes. */
+  /** Returns the native memory that the cache and the write buffers currently use, in bytes. */
   public synchronized long usedMemory() {
     return memory.map(it -> it.cache.getUsage()).orElse(0L);
   }

@@ -5,14 +5,21 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * Checks the records of RocksDB's MANIFEST, which RocksDB reads only when it opens. It takes a
- * wrong length for an interrupted write, opens an older state, and deletes the newer tables.
+ * Verifies the records in a RocksDB MANIFEST, the file that lists the table files of a database.
+ *
+ * <p>RocksDB reads the MANIFEST only when it opens the database. If the length field of a record is
+ * corrupt, RocksDB mistakes the record for an interrupted write, opens an older state, and deletes
+ * the newer table files. {@link RocksFiles} uses this class to detect such corruption before
+ * RocksDB opens the database, and while the database is open.
+ *
+ * <p>A record has the following format, with field sizes in bytes:
  *
  * <pre>
  * record  masked crc32c of type and content:4  length:2  type:1  content
  * </pre>
  *
- * Numbers are little-endian. No record crosses the end of a block.
+ * <p>Numbers are little-endian. The file is divided into blocks of 32 KiB, and no record crosses
+ * the end of a block.
  */
 final class ManifestCheck {
   private static final int BLOCK_BYTES = 32 * 1024;
@@ -21,7 +28,7 @@ final class ManifestCheck {
 
   private final ByteBuffer content;
 
-  /** The offset after the valid records. */
+  /** The file offset at which the sequence of valid records ends. */
   private int end;
 
   ManifestCheck(byte[] manifest) {
@@ -38,7 +45,9 @@ final class ManifestCheck {
   }
 
   /**
-   * Whether the valid records are followed by a complete one, which no interrupted write leaves.
+   * Returns true if the valid records are followed by a record that is complete but has a wrong
+   * length field. The method detects this case by searching for a length at which the record's
+   * checksum matches. An interrupted write cannot leave such a record, so the file is corrupt.
    */
   boolean hasWrongLength() {
     if (available() < 0) {

@@ -9,8 +9,11 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /**
- * Loads RocksDB's native library. By itself, RocksDB unpacks the library under a new temporary name
- * at each start, and deletes it only at an orderly exit, so each kill would leave 17 MB behind.
+ * Loads RocksDB's native library, and explains to the operator why loading failed if it does.
+ *
+ * <p>By default, RocksDB unpacks the library under a new temporary name at each start, and deletes
+ * the file only when the JVM exits normally. Each killed process would therefore leave 17 MB
+ * behind. This class deletes the file immediately after loading it.
  */
 public final class NativeLibrary {
   private static boolean loaded;
@@ -18,8 +21,9 @@ public final class NativeLibrary {
   private NativeLibrary() {}
 
   /**
-   * Unpacks the library under a fixed name, loads it and deletes it. If the process is killed in
-   * between, the next start replaces the file.
+   * Unpacks the library into a directory under a fixed name, loads it, and deletes the file. If the
+   * process is killed in between, the next start replaces the file. If the directory is unusable,
+   * the method falls back to a temporary directory.
    *
    * @param locked a directory that no other process uses
    */
@@ -28,13 +32,18 @@ public final class NativeLibrary {
       unpackAndLoad(locked);
     } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
       if (adviceOnSystem(e).isPresent()) {
-        throw explained(e); // The error of another directory could hide this one.
+        // Do not retry in another directory, because an error there could hide the real cause.
+        throw explained(e);
       }
-      load(); // The volume may be full, or mounted with noexec.
+      // Retry in a temporary directory, because this volume may be full or mounted with noexec.
+      load();
     }
   }
 
-  /** Loads the library through a temporary directory, which exists only meanwhile. */
+  /**
+   * Loads the library, unless it is already loaded, by unpacking it into a new temporary directory
+   * that is deleted afterwards.
+   */
   public static synchronized void load() {
     if (loaded) {
       return;
@@ -61,7 +70,11 @@ public final class NativeLibrary {
         "RocksDB's native library can't be loaded (" + failure + "). " + advice + ".", failure);
   }
 
-  /** Empty unless the cause lies in the operating system, so that no other directory would help. */
+  /**
+   * Returns advice for the operator if loading failed because of the operating system or the
+   * platform, in which case unpacking the library into another directory would not help. Returns
+   * empty for any other failure.
+   */
   private static Optional<String> adviceOnSystem(Throwable failure) {
     var message = String.valueOf(failure.getMessage());
     if (message.contains("ld-linux") || message.contains("libc.musl")) {
@@ -84,8 +97,9 @@ public final class NativeLibrary {
   }
 
   /**
-   * Checks the version and the platform of RocksDB before a data directory is open. Only the native
-   * library knows its version, so this method loads it.
+   * Checks that RocksDB has a supported version and can run on this platform, before any data
+   * directory has been opened. This method loads the native library, because only the native
+   * library reports the version.
    */
   static void check() {
     try {
@@ -95,8 +109,8 @@ public final class NativeLibrary {
       if (adviceOnSystem(e.getCause()).isPresent()) {
         throw e;
       }
-      // The temporary directory is unusable. The store loads and checks the library later, through
-      // its own directory.
+      // Ignore the failure, because only the temporary directory is unusable. The store loads and
+      // checks the library later, using its own directory.
     }
   }
 
@@ -114,7 +128,8 @@ public final class NativeLibrary {
       }
     } finally {
       try (var files = Files.newDirectoryStream(directory, "librocksdbjni*")) {
-        files.forEach(file -> file.toFile().delete()); // Windows keeps a library that is in use.
+        // The result is ignored, because Windows cannot delete a library that is in use.
+        files.forEach(file -> file.toFile().delete());
       }
     }
   }

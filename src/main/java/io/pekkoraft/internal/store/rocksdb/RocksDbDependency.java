@@ -1,12 +1,18 @@
 package io.pekkoraft.internal.store.rocksdb;
 
 /**
- * Checks that the application has added a RocksDB that the event store can use. The library does
- * not bring RocksDB, and another library, such as Kafka Streams, may have brought an older version.
- * This class names no class of RocksDB, so that it also loads if RocksDB is missing.
+ * Checks that the application's class path contains a version of RocksDB that the event store can
+ * use.
+ *
+ * <p>Pekko Raft does not pull in RocksDB as a transitive dependency, so RocksDB may be missing, or
+ * another library, such as Kafka Streams, may have pulled in an older version. This class does not
+ * reference any RocksDB class, so that it can be loaded even if RocksDB is missing.
  */
 public final class RocksDbDependency {
-  /** The version with which the tests run. It is the same as {@code rocksdb.version} in the POM. */
+  /**
+   * The RocksDB version against which the tests run. It must be the same as {@code rocksdb.version}
+   * in the POM.
+   */
   static final String TESTED_VERSION = "11.8.1";
 
   private static final String LINES_TO_ADD =
@@ -25,10 +31,10 @@ public final class RocksDbDependency {
   private RocksDbDependency() {}
 
   /**
-   * Checks RocksDB without touching a data directory.
+   * Checks that RocksDB is present and usable, without accessing a data directory.
    *
    * @throws IllegalStateException if RocksDB is missing or has an unsupported version
-   * @throws StorageEngine.Failure if its native library can't run on this platform
+   * @throws StorageEngine.Failure if RocksDB's native library cannot run on this platform
    */
   public static void require() {
     try {
@@ -46,10 +52,11 @@ public final class RocksDbDependency {
   }
 
   /**
-   * Accepts 11.8 and later versions of the same major version. A major version of RocksDB removes
-   * deprecated methods, which the event store might only call much later, such as in a repair.
+   * Throws an {@code IllegalStateException} unless the version is 11.8 or a later 11.x. Later major
+   * versions are rejected because they remove deprecated methods. The event store might not call
+   * such a method until much later, for example during a repair.
    *
-   * @param version such as {@code 11.8.1}
+   * @param version the RocksDB version, such as {@code 11.8.1}
    */
   static void requireVersion(String version) {
     if (!version.matches("11\\.([89]|\\d\\d+)(\\D.*)?")) {

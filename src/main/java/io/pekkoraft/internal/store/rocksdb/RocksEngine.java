@@ -35,12 +35,15 @@ import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
 
 /**
- * A database on RocksDB. A key begins with the byte of its key space. All keys are in one column
- * family, because without a write-ahead log only that keeps writes atomic in a crash.
+ * The RocksDB implementation of {@link StorageEngine}, which holds the database of one replica.
  *
- * <p>Lock order: {@link #usage}, then the monitor of a table or of the {@link RocksFiles}. The
- * visitor of a scan runs under the read lock, so it must not wait for a lock that is held during
- * other calls of the engine.
+ * <p>Each stored key starts with one byte that identifies its key space. All key spaces share one
+ * column family, because RocksDB runs without a write-ahead log here, and a write that spanned
+ * several column families would then not be atomic in a crash.
+ *
+ * <p>Lock order: {@link #usage} first, then the monitor of a {@link RocksTable} or of the {@link
+ * RocksFiles}. The visitor of a scan runs under the read lock, so it must not wait for any lock
+ * that other threads hold while they call the engine.
  */
 final class RocksEngine implements StorageEngine {
   private static final byte[] FIRST = new byte[0];
@@ -53,13 +56,20 @@ final class RocksEngine implements StorageEngine {
   private final RocksDB db;
   private final RocksFiles files;
 
-  /** Each call holds the read lock, because a call after {@link #close} would crash the JVM. */
+  /**
+   * Prevents the database from being closed while it is in use. Each call into RocksDB holds the
+   * read lock and {@link #close} acquires the write lock, because a call on a closed database would
+   * crash the JVM.
+   */
   private final ReadWriteLock usage = new ReentrantReadWriteLock();
 
   /** The read handles that are open. */
   private final Set<RocksHandle> handles = ConcurrentHashMap.newKeySet();
 
-  /** Of {@link KeySpace#DATA}. */
+  /**
+   * The ranges of {@link KeySpace#DATA} that are known to contain only deleted keys, which {@code
+   * scanChanging} skips.
+   */
   private final EmptyRanges emptyRanges = new EmptyRanges();
 
   private final Set<RocksTable> tables = ConcurrentHashMap.newKeySet();
@@ -93,7 +103,11 @@ final class RocksEngine implements StorageEngine {
     void run() throws RocksDBException;
   }
 
-  /** Every use of the database passes here, so that none follows its closing or known damage. */
+  /**
+   * Runs a call into RocksDB under the read lock, and converts its exceptions. Operations on the
+   * database go through this method, so that they fail once the database has been closed or is
+   * known to be damaged.
+   */
   private <T> T call(Call<T> call) {
     usage.readLock().lock();
     try {
@@ -124,7 +138,10 @@ final class RocksEngine implements StorageEngine {
     return stored;
   }
 
-  /** The smallest key after those of a key space. */
+  /**
+   * Returns the exclusive upper bound of a key space: the smallest stored key that is greater than
+   * all keys of that space.
+   */
   private static byte[] end(KeySpace space) {
     return new byte[] {(byte) (space.ordinal() + 1)};
   }
@@ -213,8 +230,9 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public void compact(KeySpace space) {
-    // Nothing newer ever reaches the released batches in the last level, which a read handle has
-    // kept.
+    // For retained batches, force a rewrite of the last level too. Deleted batches can remain there
+    // if a read handle needed them during an earlier compaction. Newer keys never overlap them, so
+    // an ordinary compaction would not rewrite those files.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
     run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }
@@ -226,8 +244,12 @@ final class RocksEngine implements StorageEngine {
   }
 
   /**
-   * The order matters. A compaction works on files, so the deletions are flushed first. RocksDB
-   * deletes a replaced table only after the scans and compactions that began before.
+   * Rewrites all files without the deleted and overwritten data, and returns a condition that
+   * becomes true when the old files are gone.
+   *
+   * <p>The order of the steps matters. A compaction works only on files, so the deletions are
+   * flushed first. The old files may outlast this call, because RocksDB deletes a replaced table
+   * file only after the scans and compactions that started earlier have finished.
    */
   @Override
   public BooleanSupplier rewrite() {
@@ -241,11 +263,16 @@ final class RocksEngine implements StorageEngine {
     };
   }
 
-  /** The MANIFEST has the first and the last key of each table that has existed since its start. */
+  /**
+   * Forces RocksDB to start a new MANIFEST. The old MANIFEST may contain deleted keys, because it
+   * records the first and the last key of every table file that has existed since it was created.
+   */
   private void startNewManifest() throws RocksDBException {
     try {
       db.setDBOptions(RocksOptions.shortestManifest());
-      db.delete(options.write, FIRST); // A flush needs a change, and no key space has this key.
+      // Delete a key that belongs to no key space, because a flush does nothing unless there is a
+      // change.
+      db.delete(options.write, FIRST);
       db.flush(options.flush);
     } finally {
       db.setDBOptions(RocksOptions.usualManifest());
@@ -253,10 +280,12 @@ final class RocksEngine implements StorageEngine {
   }
 
   /**
-   * If a lookup was the last user of a replaced table, RocksDB deletes it only with the next flush
-   * or compaction, which an idle node never has. Enabling the deletions makes it look at once.
+   * Makes RocksDB delete the files that it no longer needs. If a lookup was the last user of a
+   * replaced table file, RocksDB normally deletes the file only after the next flush or compaction,
+   * which never happens on an idle node. Disabling and re-enabling file deletions makes RocksDB
+   * look for obsolete files immediately.
    *
-   * @return the files that stay
+   * @return the files that the database still uses
    */
   private RocksFiles.Live deleteObsoleteFiles() throws RocksDBException {
     db.disableFileDeletions();
@@ -281,8 +310,8 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public Size size() {
-    // RocksDB can add them up too, but then blocks all new read handles until it has read each
-    // table.
+    // Sum the table properties here. RocksDB can aggregate them too, but it then blocks all new
+    // read handles until it has read every table file.
     var tables = call(() -> db.getPropertiesOfAllTables()).values();
     return new Size(
         call(() -> db.getLongProperty("rocksdb.live-sst-files-size")),
@@ -291,8 +320,9 @@ final class RocksEngine implements StorageEngine {
   }
 
   /**
-   * One call of RocksDB names the files, and another has their checksums. A compaction may end
-   * between the two, and then both are repeated.
+   * Returns the files that the database currently uses. One RocksDB call returns the names of the
+   * files, and a second call returns their checksums. If a compaction removes a file between the
+   * two calls, both calls are repeated.
    */
   private RocksFiles.Live liveFiles() throws RocksDBException {
     while (true) {
@@ -328,13 +358,15 @@ final class RocksEngine implements StorageEngine {
     if (isClosing.getAndSet(true)) {
       return;
     }
-    // A running compaction holds the read lock, and could delay the closing for long.
+    // Cancel any manual compaction, because it holds the read lock and could delay closing for a
+    // long time.
     options.compact.setCanceled(true);
     options.rewrite.setCanceled(true);
     usage.writeLock().lock();
     try {
       closed = true;
-      // A read handle refers to the database, and the database to its options.
+      // Close in dependency order: a read handle refers to the database, and the database refers to
+      // its options.
       handles.forEach(RocksHandle::close);
       tables.forEach(RocksTable::closeQuietly);
       db.close();
@@ -344,7 +376,11 @@ final class RocksEngine implements StorageEngine {
     }
   }
 
-  /** Takes its monitor after the read lock, so that the store can close it. */
+  /**
+   * A table file that is being built for ingestion. Its operations acquire the engine's read lock
+   * before this object's monitor, so that the engine can close the table without a deadlock while
+   * it holds the write lock.
+   */
   private final class RocksTable implements Table {
     private final TableFile file = new TableFile(directory, lastTable.incrementAndGet(), options);
 
@@ -406,12 +442,15 @@ final class RocksEngine implements StorageEngine {
       try {
         close();
       } catch (Failure e) {
-        // The next start deletes the file, or fails.
+        // Ignore the failure. The next start deletes the file, or fails if it cannot.
       }
     }
   }
 
-  /** Its native objects are freed once: by its user, or before the store closes. */
+  /**
+   * A read handle on a RocksDB snapshot. Its native objects are freed exactly once, either when its
+   * user closes it or when the engine is closed.
+   */
   private final class RocksHandle implements Handle {
     private final long writesBefore = emptyRanges.writesEnded();
     private final Snapshot snapshot = db.getSnapshot();
@@ -443,7 +482,8 @@ final class RocksEngine implements StorageEngine {
           () -> {
             requireOpen();
             var found = db.multiGetAsList(read, keys.stream().map(it -> key(space, it)).toList());
-            // RocksJava also returns null for a key that it can't read. A single lookup throws.
+            // Repeat each lookup that returned null, because RocksJava's multi-get also returns
+            // null for a key that it cannot read. A single lookup throws an exception in that case.
             return IntStream.range(0, keys.size())
                 .mapToObj(i -> Optional.ofNullable(found.get(i)).or(() -> get(space, keys.get(i))))
                 .toList();
@@ -453,7 +493,8 @@ final class RocksEngine implements StorageEngine {
     @Override
     public void scan(
         KeySpace space, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
-      // A scan to the end of a key space reads each block once, so it does not fill the cache.
+      // A scan to the end of a key space is a bulk read that reads each block only once, so it does
+      // not fill the cache.
       var end = to.isPresent() ? key(space, to.get()) : end(space);
       scan(new RocksScan(key(space, from), end, to.isPresent(), RocksScan.NO_LIMIT), visitor);
     }

@@ -20,7 +20,15 @@ import java.util.zip.CRC32C;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Checks the files of a RocksDB, and keeps the mark of their damage. Thread-safe. */
+/**
+ * Verifies the files of one RocksDB database for a {@link RocksEngine}, links them into
+ * checkpoints, and records whether the database is damaged.
+ *
+ * <p>The files that matter are the table (SST) files, the MANIFEST, which lists the table files,
+ * and the file CURRENT, which names the MANIFEST. When corruption is found, this class writes a
+ * marker file into the database's directory, so that the database remains unusable after a restart.
+ * This class is thread-safe.
+ */
 final class RocksFiles {
   private static final String CURRENT = "CURRENT";
   private static final String MANIFEST = "MANIFEST-\\d+";
@@ -31,7 +39,12 @@ final class RocksFiles {
   private final boolean isWritable;
   private volatile Optional<String> damage = Optional.empty();
 
-  /** The files that an open RocksDB relies on at one moment. */
+  /**
+   * The files that an open RocksDB database uses at one moment.
+   *
+   * @param manifest the file name of the MANIFEST
+   * @param manifestBytes the length of the MANIFEST at that moment
+   */
   record Live(String manifest, long manifestBytes, List<StoredFile> tables) {}
 
   RocksFiles(Path directory, boolean isWritable) {
@@ -48,7 +61,10 @@ final class RocksFiles {
     return filesIn(TABLE + "|" + MANIFEST);
   }
 
-  /** Why the directory is marked as damaged; empty if it is not. */
+  /**
+   * Returns the reason that is stored in the directory's damage marker file, or empty if the
+   * directory is not marked as damaged.
+   */
   private Optional<String> mark() {
     var file = directory.resolve(StorageEngine.DAMAGE_MARK);
     try {
@@ -59,8 +75,10 @@ final class RocksFiles {
   }
 
   /**
-   * Marks the directory. The first reason stays. The mark is a file, because after a restart
-   * RocksDB would serve the store until it met the damage again.
+   * Marks the database as damaged, and returns the exception for the caller to throw. If the
+   * database is already marked, the first reason is kept. Unless the database is read-only, the
+   * reason is also written to a marker file, because after a restart RocksDB would otherwise serve
+   * the data until it encountered the corruption again.
    */
   synchronized Damaged damaged(String reason) {
     var isFirst = damage.isEmpty();
@@ -104,7 +122,11 @@ final class RocksFiles {
         cause);
   }
 
-  /** Finds the damage with which RocksDB would delete sound tables, or blame the disk. */
+  /**
+   * Checks the directory before RocksDB opens it, and throws {@link Damaged} if it is marked as
+   * damaged or if CURRENT or the MANIFEST is missing or corrupt. With such corruption, RocksDB
+   * would either delete intact table files or report what looks like a disk failure.
+   */
   void checkBeforeOpening() throws IOException {
     damage = mark();
     requireSound();
@@ -127,7 +149,10 @@ final class RocksFiles {
         .filter(name -> !Files.notExists(directory.resolve(name)));
   }
 
-  /** A missing file counts as empty. */
+  /**
+   * Returns the content of a file in the database's directory, or an empty array if the file does
+   * not exist.
+   */
   private byte[] read(String name) throws IOException {
     try {
       return Files.readAllBytes(directory.resolve(name));
@@ -136,7 +161,11 @@ final class RocksFiles {
     }
   }
 
-  /** RocksDB replaces files meanwhile, so a finding counts only if its file is still live. */
+  /**
+   * Verifies the MANIFEST and the file CURRENT of an open database, and marks the database as
+   * damaged if either is corrupt. RocksDB may replace the MANIFEST during the check, so a problem
+   * counts only if the database still uses the same MANIFEST afterwards.
+   */
   void verifyManifest(Supplier<Live> live) {
     var before = live.get();
     try {
@@ -170,8 +199,9 @@ final class RocksFiles {
   }
 
   /**
-   * Links the tables into another directory, and copies the part of the MANIFEST that describes
-   * them. RocksDB must delete no file meanwhile.
+   * Creates a checkpoint in {@code target}, and returns its files. The method hard-links the table
+   * files, copies the part of the MANIFEST that describes them, and writes the file CURRENT. The
+   * caller must prevent RocksDB from deleting files during this call.
    */
   List<StoredFile> linkInto(Path target, Live live, StoreFiles disk) {
     byte[] manifest;
@@ -202,7 +232,10 @@ final class RocksFiles {
     return StoredFile.of(file.getFileName().toString(), content);
   }
 
-  /** If the whole directory is gone, the missing files say nothing about the data. */
+  /**
+   * Returns true if the database's directory exists. If the whole directory is gone, for example
+   * because the volume was unmounted, missing files are not evidence that the data is corrupt.
+   */
   private boolean isMounted() {
     return Files.isDirectory(directory);
   }

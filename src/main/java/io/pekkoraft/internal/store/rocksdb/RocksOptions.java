@@ -23,19 +23,32 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
-/** The configuration of RocksDB, and the native objects that it consists of. */
+/**
+ * The RocksDB configuration for the database of one replica, as used by {@link RocksEngine}.
+ *
+ * <p>Each RocksJava options object holds native memory that must be freed explicitly. This class
+ * owns these objects and frees them in {@link #close}, which must be called after the database has
+ * been closed. In RocksDB's terms, a <em>table</em> is an SST file, and the <em>MANIFEST</em> is
+ * the log that records which tables belong to the database.
+ */
 final class RocksOptions implements AutoCloseable {
   private static final long MIB = 1 << 20;
 
-  /** The size that the files of the store aim at. */
+  /** The target size of a table file. */
   private static final long FILE_BYTES = 32 * MIB;
 
-  /** RocksDB starts a new MANIFEST once it has this size, and has grown by so many percent. */
+  /**
+   * RocksDB starts a new MANIFEST once the current MANIFEST has reached this size and has also
+   * grown by {@link #MANIFEST_GROWTH_PERCENT}.
+   */
   private static final long MANIFEST_BYTES = 4 * MIB;
 
   private static final int MANIFEST_GROWTH_PERCENT = 500;
 
-  /** The newest first, so that each is closed before those that it refers to. */
+  /**
+   * The native objects to close. The newest object comes first, so that each object is closed
+   * before the objects that it refers to.
+   */
   private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
 
   private final SharedMemory memory;
@@ -44,7 +57,10 @@ final class RocksOptions implements AutoCloseable {
 
   final Options database;
 
-  /** Raft's log has each batch until a flush, so RocksDB needs no log of its own. */
+  /**
+   * The options for writes. RocksDB's own write-ahead log is disabled, because the Raft log keeps
+   * each batch until the batch has been flushed.
+   */
   final WriteOptions write = own(new WriteOptions()).setDisableWAL(true);
 
   final FlushOptions flush = own(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
@@ -56,8 +72,8 @@ final class RocksOptions implements AutoCloseable {
       own(new CompactRangeOptions()).setExclusiveManualCompaction(false).setCanceled(false);
 
   /**
-   * Also rewrites the last level, where a value stays that a read handle needed at its last
-   * compaction.
+   * The options for a compaction that also rewrites the last level. A deleted value remains in the
+   * last level if an open read handle still needed the value when it was last compacted.
    */
   final CompactRangeOptions rewrite =
       own(new CompactRangeOptions())
@@ -74,21 +90,25 @@ final class RocksOptions implements AutoCloseable {
     this.share = memory.share();
     var tables =
         new BlockBasedTableConfig()
-            // A newer RocksDB may have defaults that the previous release can't read.
+            // Set the table format and the checksum type explicitly, because a newer RocksDB may
+            // have defaults that the previous release of this library cannot read.
             .setFormatVersion(7)
             .setChecksumType(ChecksumType.kXXH3)
             .setBlockCache(memory.cache)
             .setBlockSize(8 * 1024)
             .setFilterPolicy(own(new BloomFilter(10)))
-            // Indexes and filters grow with the data, so they are cached in small parts as well.
+            // Partition the indexes and filters and keep them in the block cache, because they grow
+            // with the data and would otherwise use unbounded memory.
             .setCacheIndexAndFilterBlocks(true)
             .setIndexType(IndexType.kTwoLevelIndexSearch)
             .setPartitionFilters(true)
             .setPinTopLevelIndexAndFilter(true);
-    // Block checksums leave parts of a table out. Java has no setter for checksums of whole files.
+    // Enable checksums of whole files, because block checksums do not cover every part of a table.
+    // RocksJava has no setter for this option, so it is passed as a property.
     var checksums = new Properties();
     checksums.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
-    // Each insert searches from the last one with the same key space, kind of key, and slice.
+    // Enable insert hints, so that each insert into the write buffer starts its search at the
+    // previous insert with the same first four bytes (key space, kind of key, and slice).
     var hints = new Properties();
     hints.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.4");
     database =
@@ -100,38 +120,50 @@ final class RocksOptions implements AutoCloseable {
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
             .setWriteBufferManager(memory.buffers)
             .setWriteBufferSize(share.bufferBytes())
-            // An idle database is charged one block, which is 1 MiB by default.
+            // Use small arena blocks, because even an idle database is charged for one block, which
+            // is 1 MiB by default.
             .setArenaBlockSize(64 * 1024)
             .setMaxWriteBufferNumber(3)
-            // RocksDB does not use the hints for concurrent inserts.
+            // Disable concurrent inserts, because RocksDB does not use the insert hints for them.
             .setAllowConcurrentMemtableWrite(false)
-            // A Bloom filter spares lookups of older keys the search of the write buffers.
+            // Give the write buffers a Bloom filter, so that lookups of older keys do not have to
+            // search the buffers.
             .setMemtableWholeKeyFiltering(true)
             .setMemtablePrefixBloomSizeRatio(0.02)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors() / 2))
-            // Snapshots flush small files; more of them share the cost of one merge.
+            // Let 8 files accumulate in level 0. Each Raft snapshot flushes a small file, and this
+            // way more of these files share the cost of one compaction.
             .setLevel0FileNumCompactionTrigger(8)
             .setTargetFileSizeBase(FILE_BYTES)
-            // A compaction must fit into the reserve of a disk that is nearly full.
+            // Limit the size of a compaction, because its output must fit into the reserved space
+            // of a disk that is nearly full.
             .setMaxBytesForLevelBase(4 * FILE_BYTES)
             .setMaxCompactionBytes(8 * FILE_BYTES)
             .setAllowFAllocate(false)
-            // The journal shares the disk; one large sync would delay its small ones.
+            // Sync files incrementally. The Raft write-ahead log shares the disk, and one large
+            // sync would delay its small syncs.
             .setBytesPerSync(MIB)
-            // The time to open the store must not grow with the number of its files.
+            // Limit the number of open files, so that the time to open the database does not grow
+            // with the number of its files.
             .setMaxOpenFiles(share.openFiles())
-            // Each shard keeps at least one table open.
+            // Use only 16 shards for the table cache, because each shard keeps at least one table
+            // open.
             .setTableCacheNumshardbits(4)
             .setSkipStatsUpdateOnDbOpen(true)
             .setMaxManifestFileSize(MANIFEST_BYTES)
-            // The level INFO logs keys, which no erasure would remove.
+            // Log only warnings and errors. At level INFO, RocksDB writes keys to its log file,
+            // from which the erasure of deleted data would not remove them.
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setMaxLogFileSize(MIB)
             .setKeepLogFileNum(3)
             .setStatsDumpPeriodSec(0);
   }
 
-  /** Follows the number of databases on the node. For one thread at a time. */
+  /**
+   * Applies the current {@link SharedMemory.Share} to the database, if the share has changed
+   * because the node has opened or closed other databases. Only one thread at a time may call this
+   * method.
+   */
   void adaptShare(RocksDB db) throws RocksDBException {
     var current = memory.share();
     if (!current.equals(share)) {
@@ -142,7 +174,10 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
-  /** Makes each flush start a new MANIFEST. That lists all tables, so it is too costly to keep. */
+  /**
+   * Returns options that make each flush start a new MANIFEST. A new MANIFEST lists all tables, so
+   * these options are too costly to keep. The caller restores {@link #usualManifest} afterward.
+   */
   static MutableDBOptions shortestManifest() {
     return manifestLimit(1, 0);
   }
@@ -151,7 +186,11 @@ final class RocksOptions implements AutoCloseable {
     return manifestLimit(MANIFEST_BYTES, MANIFEST_GROWTH_PERCENT);
   }
 
-  /** RocksDB can change these options while it runs, but RocksJava's builder lacks their names. */
+  /**
+   * Returns options that set the size at which RocksDB starts a new MANIFEST. RocksDB can change
+   * these options at run time, but RocksJava's builder does not support them, so this method uses
+   * reflection.
+   */
   private static MutableDBOptions manifestLimit(long bytes, int growthPercent) {
     try {
       var constructor =

@@ -8,13 +8,25 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Slice;
 import org.rocksdb.Status;
 
-/** One pass of an iterator. The bounds begin with their key space; the visited keys do not. */
+/**
+ * A scan over a range of keys with one RocksDB iterator.
+ *
+ * <p>The bounds are stored keys, which start with the byte that identifies their {@link
+ * StorageEngine.KeySpace}. That byte is removed from the keys that are passed to the visitor.
+ *
+ * @param from the lower bound, inclusive
+ * @param to the upper bound, exclusive
+ * @param fillsCache whether the blocks that the scan reads are added to the block cache
+ * @param maxSkipped the number of consecutive deleted or replaced entries after which the scan
+ *     gives up, or {@link #NO_LIMIT}
+ * @param isBackward whether the keys are visited in descending order
+ */
 record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boolean isBackward) {
   static final int NO_LIMIT = 0;
 
   /**
-   * Keys and values up to this size pass a buffer: JNI takes longer to create an array than Java to
-   * copy it.
+   * Keys and values up to this size are read through a reusable buffer, because creating an array
+   * in JNI is slower than copying the bytes in Java.
    */
   private static final int BUFFER_BYTES = 1024;
 
@@ -26,7 +38,13 @@ record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boo
     return new RocksScan(from, to, fillsCache, maxSkipped, true);
   }
 
-  /** Returns false if it has given up after {@link #maxSkipped} keys. */
+  /**
+   * Passes each key and its value to the visitor, until the range is exhausted or the visitor
+   * returns false.
+   *
+   * @return false if the scan has given up after skipping {@link #maxSkipped} deleted or replaced
+   *     entries in a row
+   */
   boolean run(RocksDB db, ReadOptions read, BiPredicate<byte[], byte[]> visitor)
       throws RocksDBException {
     try (var start = new Slice(from);
@@ -54,7 +72,7 @@ record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boo
           return true;
         }
       }
-      iterator.status(); // An error also ends the iteration.
+      iterator.status(); // Throws if an error has stopped the iteration.
       return true;
     } catch (RocksDBException e) {
       if (maxSkipped == NO_LIMIT

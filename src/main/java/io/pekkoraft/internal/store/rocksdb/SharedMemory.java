@@ -6,12 +6,13 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * The block cache and the write buffers that all databases of a node share, so that its memory does
- * not grow with the number of its replicas. Thread-safe.
+ * The block cache and the write buffer budget that all RocksDB databases of a node share, so that
+ * the node's memory use does not grow with the number of its replicas. Thread-safe.
  *
- * <p>When the buffers are used up, RocksDB flushes only the database that is being written. Full
- * buffers of idle databases would therefore make a busy one write a tiny table for each batch. So
- * each database is limited to its {@link Share}, and all shares together stay below that limit.
+ * <p>When the write buffer budget is used up, RocksDB flushes only the database that is being
+ * written. If idle databases held full buffers, a busy database would therefore write a tiny SST
+ * file for each batch. To prevent this, each database is limited to a {@link Share}, and the shares
+ * are sized so that their sum stays below the budget, unless they have reached their minimum size.
  */
 final class SharedMemory implements AutoCloseable {
   private static final long MAX_BUFFER_BYTES = 64 << 20;
@@ -25,16 +26,21 @@ final class SharedMemory implements AutoCloseable {
   private final long bufferBytes;
   private final AtomicInteger databases = new AtomicInteger();
 
-  /** What one database may use. */
+  /**
+   * The resources that one database may use: the size of one write buffer in bytes, and the number
+   * of open files.
+   */
   record Share(long bufferBytes, int openFiles) {}
 
   /**
-   * @param bytes the limit for write buffers, indexes, filters and cached data together
+   * Creates the shared cache and the write buffer budget.
+   *
+   * @param bytes the combined limit for write buffers, indexes, filters and cached data
    */
   SharedMemory(long bytes) {
     this.bufferBytes = Math.min(bytes / 4, MAX_BUFFER_BYTES);
     this.cache = new LRUCache(bytes, 4, false, 0.5);
-    // Charges the write buffers to the cache, so that one limit covers both.
+    // Charge the write buffers to the cache, so that one limit covers both.
     this.buffers = new WriteBufferManager(3 * bufferBytes, cache);
   }
 
@@ -46,7 +52,10 @@ final class SharedMemory implements AutoCloseable {
     databases.decrementAndGet();
   }
 
-  /** It changes only when the number of databases passes a power of two. */
+  /**
+   * Returns the current share of each database. The share changes only when the number of open
+   * writable databases crosses a power of two.
+   */
   Share share() {
     var parts = Integer.highestOneBit(2 * Math.max(1, databases.get()) - 1);
     return new Share(
@@ -54,7 +63,10 @@ final class SharedMemory implements AutoCloseable {
         Math.max(MIN_OPEN_FILES, MAX_OPEN_FILES / parts));
   }
 
-  /** RocksDB frees the memory when the last database that uses it is closed. */
+  /**
+   * Releases this object's references to the native memory. RocksDB frees the memory once the last
+   * database that uses it has been closed.
+   */
   @Override
   public void close() {
     buffers.close();

@@ -11,167 +11,240 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The database of one replica: three maps of bytes, each sorted as unsigned bytes. It has no
- * write-ahead log: a crash keeps the writes up to some moment at or after the start of the last
+ * The key-value database in which one replica of the event store keeps its data. {@link
+ * RocksEngine} implements it with RocksDB, and the simulator used in tests can substitute its own
+ * implementation through {@link StoreFiles}.
+ *
+ * <p>The database consists of three {@linkplain KeySpace key spaces}. Each is a map from bytes to
+ * bytes whose keys are sorted as unsigned bytes. Reads go through a {@link Handle}, called a
+ * <em>read handle</em>, which is a snapshot of the content. A <em>table</em> is an immutable sorted
+ * file (an SST file in RocksDB).
+ *
+ * <p>The database has no write-ahead log, because the Raft log serves that purpose. After a crash,
+ * the database contains the writes up to some point in time at or after the start of the last
  * completed {@link #flush}.
  *
  * <p>Thread-safe. All methods block, and throw a {@link Failure} if the disk fails or the database
  * is closed.
  */
 public interface StorageEngine extends AutoCloseable {
-  /** The name of the store's directory within the data directory. */
+  /** The name of the event store's directory within a node's data directory. */
   String DIRECTORY = "state";
 
-  /** The file in a database's directory that says why it is {@link Damaged}. */
+  /**
+   * The name of the file that marks a database as {@link Damaged}. The file is in the database's
+   * directory and contains the reason.
+   */
   String DAMAGE_MARK = "DAMAGED";
 
-  /** The ordinal of a key space is stored, as the first byte of its keys. */
+  /**
+   * One of the three independent maps of a database. The ordinal is stored as the first byte of
+   * each key, so the constants must not be reordered.
+   */
   enum KeySpace {
-    /** One key, which says to which group and batch the data belongs. */
+    /**
+     * Contains a single key, whose value records which Raft group the data belongs to and which
+     * batch of writes was stored last.
+     */
     RECORD,
 
-    /** The state of the group. */
+    /** Contains the replicated state of the group, such as events, snapshots and indexes. */
     DATA,
 
-    /** The latest batches, for readers that need each change. */
+    /**
+     * Contains the most recent batches of writes, for readers that need every change, such as the
+     * backup archive.
+     */
     BATCHES
   }
 
-  /** Atomically writes the changes that {@code content} makes. For one thread at a time. */
+  /**
+   * Atomically writes the puts and deletes that the callback {@code content} makes. Only one thread
+   * at a time may call this method.
+   */
   void write(Consumer<Changes> content);
 
-  /** Begins a table with keys of {@link KeySpace#DATA}. Close it in any case. */
+  /**
+   * Starts building a table with keys of {@link KeySpace#DATA}. The caller must close the table,
+   * whether or not it is ingested.
+   */
   Table newTable();
 
-  /** The current content, which later writes do not change. */
+  /**
+   * Opens a read handle on the current content. Later writes are not visible through the handle.
+   * The caller must close it.
+   */
   Handle handle();
 
   /** Makes all earlier writes durable. */
   void flush();
 
   /**
-   * Fills an empty directory with a database that has all flushed writes, and syncs it. The tables
-   * are hard links, so it takes no longer for much data than for little. Writes go on meanwhile.
+   * Creates a copy of the database in the empty directory {@code target}, and syncs it. The copy
+   * contains all flushed writes. Its tables are hard links, so the duration does not depend on the
+   * amount of data. Writes can continue during the call.
    *
-   * @return all its files. The checksum of a table is the one from the time when it was written
+   * @return all files of the copy. The checksum of a table is the checksum that was recorded when
+   *     the table was written
    */
   List<StoredFile> checkpoint(Path target);
 
-  /** About how many bytes of the disk a key space takes. Reads none of its data. */
+  /** Returns the approximate size of a key space on disk, in bytes, without reading its data. */
   long estimateSize(KeySpace space);
 
-  /** What all tables hold, including values that await a compaction. Opens each table. */
+  /**
+   * Returns the total size of all tables, including deleted and replaced values that have not been
+   * compacted yet. This method opens every table.
+   */
   Size size();
 
-  /** Frees the disk space of the deleted keys that no read handle needs. */
+  /**
+   * Compacts a key space. This frees the disk space of the deleted keys that no open read handle
+   * can see.
+   */
   void compact(KeySpace space);
 
-  /** Returns a test of whether all read handles that are open now have been closed. */
+  /**
+   * Returns a condition that becomes true once all read handles that are open now have been closed.
+   */
   BooleanSupplier whenHandlesEnd();
 
   /**
-   * Rewrites all files without the keys and values that are deleted or replaced, unless an open
-   * read handle can see them. That takes as long as a compaction of all data.
+   * Rewrites all files so that they no longer contain deleted or replaced keys and values, except
+   * those that an open read handle can still see. This takes as long as a compaction of all data.
    *
-   * @return a test of whether the former files are gone
+   * @return a condition that becomes true once the old files have been deleted
    */
   BooleanSupplier rewrite();
 
-  /** The tables that the database relies on now, the oldest first. */
+  /** Returns the tables that currently belong to the database, the oldest first. */
   List<StoredFile> tables();
 
   /**
-   * Reads a table, past the cache, and compares its checksum. Does nothing if it is not one of the
-   * {@link #tables}.
+   * Reads a table, bypassing the block cache, and verifies its checksum. Does nothing if the table
+   * is not currently one of the {@link #tables}, for example because a compaction has replaced it.
    *
-   * @throws Damaged if it is wrong
+   * @throws Damaged if the table is corrupt
    */
   void verify(StoredFile table);
 
   /**
-   * Checks the files that list the tables.
+   * Verifies the files that list the tables of the database (RocksDB's MANIFEST).
    *
-   * @throws Damaged if they are wrong
+   * @throws Damaged if these files are corrupt
    */
   void verifyManifest();
 
-  /** Checks all files. */
+  /**
+   * Verifies the MANIFEST and all tables.
+   *
+   * @throws Damaged if a file is corrupt
+   */
   default void verify() {
     verifyManifest();
     tables().forEach(this::verify);
   }
 
   /**
-   * Records damage that checksums can't show. All later calls fail.
+   * Marks the database as {@link Damaged} for a reason that checksums cannot reveal, such as data
+   * that differs from the other replicas. All later operations on the database fail.
    *
    * @return the exception for the caller to throw
    */
   Damaged markDamaged(String reason);
 
   /**
-   * Waits for running calls and ends all read handles. Unflushed writes may be lost. Idempotent.
+   * Waits for running calls to return, and then closes all read handles and the database. Writes
+   * that have not been flushed may be lost. Idempotent.
    */
   @Override
   void close();
 
   record Size(long fileBytes, long uncompressedBytes, long keys) {}
 
-  /** Puts and deletes, which take effect in their order. */
+  /**
+   * Collects the puts and deletes of one atomic write. They take effect in the order of the calls.
+   */
   interface Changes {
     void put(KeySpace space, byte[] key, byte[] value);
 
     void delete(KeySpace space, byte[] key);
 
-    /** Deletes the keys before {@code end}. Each such deletion slows the reads until a flush. */
+    /**
+     * Deletes all keys of the key space that are smaller than {@code end}. Each such range deletion
+     * slows down reads until the next flush.
+     */
     void deleteBefore(KeySpace space, byte[] end);
   }
 
   /**
-   * A sorted table: a file that is built beside the database, and then joins it as it is. That
-   * spares bulk data the write buffer and the compactions. A crash deletes an unfinished table.
+   * A sorted file that is built outside the database and then added to the database unchanged. Bulk
+   * data that is loaded this way bypasses the write buffer and avoids compactions. If the process
+   * crashes, an unfinished table is deleted when the database is next opened.
    *
-   * <p>Any thread may close it, after which the other methods do nothing.
+   * <p>Any thread may close the table. After that, the other methods do nothing.
    */
   interface Table extends AutoCloseable {
-    /** Appends the keys and values that {@code content} passes on. All keys must ascend. */
+    /**
+     * Appends the keys and values that {@code content} passes to its argument. The keys must be in
+     * ascending order, also across calls.
+     */
     void add(Consumer<BiConsumer<byte[], byte[]>> content);
 
-    /** Puts all keys into another database of the same kind. No keys can be added afterwards. */
+    /**
+     * Adds all keys of this table to another database, which must have the same implementation. No
+     * keys can be added to the table afterward.
+     */
     void copyTo(StorageEngine other);
 
     /**
-     * Atomically puts all keys into the database, and closes the table. They are durable at once,
-     * although a crash may still lose earlier writes.
+     * Atomically adds all keys of this table to the database, and closes the table. The keys are
+     * durable immediately, although a crash may still lose earlier writes that have not been
+     * flushed.
      */
     void ingest();
 
-    /** Deletes the table, unless it was ingested. Waits for a running call. */
+    /**
+     * Deletes the table's file, unless the table has been ingested. If another call on the table is
+     * running, this method waits for that call to return.
+     */
     @Override
     void close();
   }
 
-  /** The content at one moment. For one thread at a time. */
+  /**
+   * A read handle: a snapshot of the database's content at one point in time. Only one thread at a
+   * time may use a handle.
+   */
   interface Handle extends AutoCloseable {
     Optional<byte[]> get(KeySpace space, byte[] key);
 
-    /** The values in the order of their keys. */
+    /** Looks up several keys, and returns their values in the same order as {@code keys}. */
     default List<Optional<byte[]>> multiGet(KeySpace space, List<byte[]> keys) {
       return keys.stream().map(key -> get(space, key)).toList();
     }
 
     /**
-     * Visits keys in ascending order, while {@code visitor} returns true.
+     * Visits the keys starting at {@code from} in ascending order, for as long as {@code visitor}
+     * returns true.
      *
-     * @param to the first key that is not visited; empty for a bulk read to the end of the key
-     *     space, which does not displace cached data
+     * @param to the exclusive upper bound. If empty, the scan is a bulk read to the end of the key
+     *     space, and does not evict other data from the cache
      */
     void scan(
         KeySpace space, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor);
 
-    /** Like {@link #scan}, in descending order. */
+    /**
+     * Visits the keys from {@code from} (inclusive) to {@code to} (exclusive) in descending order,
+     * for as long as {@code visitor} returns true.
+     */
     void scanBackward(KeySpace space, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
-    /** Like {@link #scan} in either direction. It may remember long runs of deleted keys. */
+    /**
+     * Works like {@link #scan} or {@link #scanBackward}, but is meant for a range that is read
+     * repeatedly while keys in it are added and deleted. An implementation may remember long runs
+     * of deleted keys, so that later scans can jump over them.
+     */
     default void scanChanging(
         KeySpace space,
         byte[] from,
@@ -186,10 +259,11 @@ public interface StorageEngine extends AutoCloseable {
     }
 
     /**
-     * Like {@link #scan}, but may give up, and then returns false.
+     * Works like {@link #scan}, but may give up when it encounters a long run of deleted keys.
      *
-     * @param maxSkipped how many deleted or replaced values, which await a compaction, it passes in
-     *     a row; at least 1
+     * @param maxSkipped the maximum number of consecutive entries that the scan skips because they
+     *     are deleted or replaced but not yet compacted; at least 1
+     * @return false if the scan has given up
      */
     default boolean tryScan(
         KeySpace space,
@@ -201,7 +275,9 @@ public interface StorageEngine extends AutoCloseable {
       return true;
     }
 
-    /** The first key that is not smaller than {@code from}, with its value. */
+    /**
+     * Returns the first key that is greater than or equal to {@code from}, together with its value.
+     */
     default Optional<Map.Entry<byte[], byte[]>> ceiling(KeySpace space, byte[] from) {
       var found = new ArrayList<Map.Entry<byte[], byte[]>>();
       scan(space, from, Optional.empty(), (key, value) -> !found.add(Map.entry(key, value)));
@@ -212,7 +288,10 @@ public interface StorageEngine extends AutoCloseable {
     void close();
   }
 
-  /** An operation has failed. The message tells an operator what to do. */
+  /**
+   * Thrown when an operation on a database or its files fails. The message tells an operator what
+   * to do.
+   */
   class Failure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -221,7 +300,10 @@ public interface StorageEngine extends AutoCloseable {
     }
   }
 
-  /** The stored data is wrong. The database stays unusable, also after a restart. */
+  /**
+   * Thrown when stored data is corrupt. A database that is found to be corrupt remains unusable,
+   * even after a restart.
+   */
   final class Damaged extends Failure {
     private static final long serialVersionUID = 1L;
 

@@ -8,56 +8,80 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * All that the event store does with its disk: it opens databases, and handles their files. The
- * simulator has a second implementation, which loses at a power cut what has not been synced.
+ * The interface through which the event store accesses its disk, both to open databases and to
+ * handle their files. {@link LocalFiles} implements it with the real file system. The simulator
+ * used in tests has a second implementation, which discards all unsynced changes in a simulated
+ * power failure.
  *
- * <p>A change of a file is durable after its {@link #sync}. Its creation, renaming or deletion is
- * durable after the sync of its directory. Thread-safe. All methods block, and throw a {@link
- * StorageEngine.Failure} if the disk fails.
+ * <p>A change to the content of a file is durable after a {@link #sync} of the file. The creation,
+ * renaming or deletion of a file is durable after a sync of its directory.
+ *
+ * <p>Thread-safe. All methods block, and throw a {@link StorageEngine.Failure} if the disk fails.
  */
 public interface StoreFiles extends AutoCloseable {
   /**
-   * Creates the store's directory within a data directory, and keeps other processes out of it
-   * until {@link #close}. Idempotent.
+   * Creates the event store's directory within a node's data directory, and locks it against other
+   * processes until {@link #close}. Idempotent.
    */
   void claim(Path directory);
 
-  /** The sorted names in a directory; none if it does not exist. */
+  /**
+   * Returns the sorted names of the entries in a directory, or an empty list if the directory does
+   * not exist.
+   */
   List<String> list(Path directory);
 
-  /** Like {@link #list}, without the files. */
+  /**
+   * Returns the sorted names of the subdirectories of a directory, or an empty list if the
+   * directory does not exist.
+   */
   List<String> listDirectories(Path directory);
 
-  /** In bytes; empty if the file does not exist. */
+  /** Returns the size of a file in bytes, or empty if the file does not exist. */
   OptionalLong size(Path file);
 
-  /** Reads {@code maxBytes}, or fewer at the end of the file. */
+  /**
+   * Reads {@code maxBytes} bytes starting at {@code offset}, or fewer if the end of the file is
+   * reached.
+   */
   Bytes read(Path file, long offset, int maxBytes);
 
-  /** Creates the file if necessary, but not its directory. */
+  /**
+   * Appends {@code content} to a file. The file is created if necessary, but its directory must
+   * exist.
+   */
   void append(Path file, Bytes content);
 
   void sync(Path fileOrDirectory);
 
-  /** Durably creates a directory and its parents, unless they exist. */
+  /**
+   * Durably creates a directory and any missing parent directories. Does nothing if the directory
+   * exists.
+   */
   void createDirectory(Path directory);
 
-  /** Gives a file that no longer changes a second name (a hard link). */
+  /** Creates a hard link to an existing file. The content of the file must no longer change. */
   void link(Path existing, Path link);
 
-  /** Atomically renames a file or a directory. It replaces a file of the new name. */
+  /** Atomically renames a file or a directory. An existing file with the new name is replaced. */
   void rename(Path from, Path to);
 
   /** Deletes a file, or a directory with all its content, if it exists. */
   void delete(Path path);
 
-  /** Opens the database in a directory, and creates both if necessary. */
+  /**
+   * Opens the database in a directory for reading and writing. Creates the directory and the
+   * database if they do not exist.
+   */
   StorageEngine open(Path directory);
 
-  /** Opens a database without changing its directory. */
+  /** Opens a database for reading only, without modifying its directory. */
   StorageEngine openReadOnly(Path directory);
 
-  /** Durably replaces a small file with a checksum. A crash leaves the old or the new content. */
+  /**
+   * Durably writes a small file that consists of {@code content} and a checksum, replacing any
+   * existing file. After a crash, the file has either the old or the new content.
+   */
   default void writeChecked(Path file, byte[] content) {
     var unfinished = file.resolveSibling(file.getFileName() + ChecksummedFile.UNFINISHED_SUFFIX);
     delete(unfinished);
@@ -68,9 +92,10 @@ public interface StoreFiles extends AutoCloseable {
   }
 
   /**
-   * Reads what {@link #writeChecked} has written; empty if the file does not exist.
+   * Returns the content of a file that was written by {@link #writeChecked}, or empty if the file
+   * does not exist.
    *
-   * @throws StorageEngine.Damaged if the checksum is wrong
+   * @throws StorageEngine.Damaged if the checksum does not match
    */
   default Optional<byte[]> readChecked(Path file) {
     var size = size(file);
@@ -85,7 +110,10 @@ public interface StoreFiles extends AutoCloseable {
     return content;
   }
 
-  /** Call it after the databases are closed. */
+  /**
+   * Releases the locked directories and other resources. All databases must be closed before this
+   * method is called.
+   */
   @Override
   void close();
 }

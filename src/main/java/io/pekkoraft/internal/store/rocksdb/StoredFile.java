@@ -4,15 +4,20 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * A file of a database, as RocksDB has written it.
+ * Describes one file of a RocksDB database, so that the file can be verified on disk or after it
+ * has been copied to another node or a backup.
  *
- * @param size in bytes
+ * @param name the name of the file within the database's directory
+ * @param size the size of the file in bytes
  * @param checksum the CRC-32C of the whole file
  */
 public record StoredFile(String name, long size, int checksum) {
   private static final Pattern NAME = Pattern.compile("CURRENT|MANIFEST-\\d+|\\d+\\.sst");
 
-  /** The name may come from a backup or another node, and must not lead out of its directory. */
+  /**
+   * Accepts only the file names that RocksDB uses. The name may come from a backup or from another
+   * node, and must not refer to a path outside the database's directory.
+   */
   public StoredFile {
     if (!NAME.matcher(name).matches() || size < 0) {
       throw new IllegalArgumentException(

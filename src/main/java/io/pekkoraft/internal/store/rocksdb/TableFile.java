@@ -10,11 +10,15 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileWriter;
 
-/** The file of a {@link StorageEngine.Table}, until RocksDB owns it. For one thread at a time. */
+/**
+ * The SST file behind a {@link StorageEngine.Table}, from the first key that is written until
+ * RocksDB has ingested the file. Only one thread at a time may use an instance.
+ */
 final class TableFile {
   /**
-   * RocksDB deletes files with this suffix when it opens. No erasure would reach what a crash has
-   * left under another name.
+   * The suffix of the file name. RocksDB deletes files with this suffix when it opens a database.
+   * Under any other name, a file left behind by a crash would remain on disk, and the erasure of
+   * deleted data would miss it.
    */
   private static final String SUFFIX = ".trash";
 
@@ -36,7 +40,11 @@ final class TableFile {
     writer.put(key, value);
   }
 
-  /** An ingestion checks no data, so one bad block would otherwise reach all copies of the file. */
+  /**
+   * Finishes the file and verifies its block checksums before it is copied to other databases.
+   * RocksDB does not verify the data that it ingests, so a corrupt block would otherwise spread to
+   * all copies of the file.
+   */
   void finishAndVerify(RocksOptions options) throws RocksDBException {
     if (hasKeys && !isFinished) {
       writer.finish();
@@ -45,12 +53,17 @@ final class TableFile {
         reader.open(path.toString());
         reader.verifyChecksum();
       } catch (RocksDBException e) {
-        throw new RocksDBException(e.getMessage()); // Without its status: the store is not damaged.
+        // Drop the status code, so that the database is not marked as damaged. Only this new file
+        // is affected.
+        throw new RocksDBException(e.getMessage());
       }
     }
   }
 
-  /** Does nothing without keys, because RocksDB refuses an empty table. */
+  /**
+   * Finishes the file if necessary, and adds it to a database. Does nothing if no key was written,
+   * because RocksDB rejects an empty table.
+   */
   void ingestInto(RocksDB db, IngestExternalFileOptions how) throws RocksDBException {
     if (hasKeys) {
       if (!isFinished) {

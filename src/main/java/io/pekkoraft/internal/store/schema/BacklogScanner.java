@@ -18,14 +18,27 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Finds what lies behind the positions of a projection in one group. It reads the keys as they are,
- * so a deleted event counts until it is swept: a projection may still get it.
+ * Finds the backlog of a projection in one event group: the entries that the projection has not
+ * processed yet. A projection reads <em>feeds</em>, such as all events with one tag, and has a
+ * <em>position</em> in each feed, which is the offset up to which it has processed the feed. For
+ * each position, this class searches the feed's index for the first and the last entry after that
+ * offset.
+ *
+ * <p>The search reads the index keys without checking whether their events are deleted. A deleted
+ * event therefore counts until its keys have been removed by a sweep. This is intended, because the
+ * projection may still receive the event until then.
  */
 final class BacklogScanner {
-  /** How many entries of other slices one search passes. */
+  /**
+   * The maximum number of index entries that one search skips because they belong to slices outside
+   * the feed.
+   */
   static final int MAX_ENTRIES = 16_384;
 
-  /** Bounds a search among deleted keys: see {@link IndexScan}. */
+  /**
+   * The maximum number of {@link IndexScan} steps in one search. This limits the time spent
+   * skipping deleted keys.
+   */
   private static final int MAX_STEPS = 192;
 
   private final ReadHandle handle;
@@ -87,7 +100,11 @@ final class BacklogScanner {
     return Optional.of(new Waiting(position, first.getAsLong(), last));
   }
 
-  /** Searches backward, among as many entries as the search for the first one has left. */
+  /**
+   * Returns the offset of the feed's last entry above {@code after} and up to {@code to}, or empty
+   * if no entry is found. The search runs backward, and uses whatever remains of the {@link
+   * #MAX_ENTRIES} budget after the search for the first entry.
+   */
   private Optional<Long> lastOffset(FeedIndex index, String name, long after, long to) {
     var found = new ArrayList<Long>(1);
     if (after < to && entries < MAX_ENTRIES) {
@@ -104,7 +121,11 @@ final class BacklogScanner {
     return found.stream().findAny();
   }
 
-  /** Empty only if the feed certainly has no entry; 0 if the search gives up. */
+  /**
+   * Returns the timestamp of the feed's first entry up to the offset {@code to}. The result is
+   * empty only if there is certainly no such entry. It is 0 if the search gives up or the entry's
+   * record is missing.
+   */
   private OptionalLong firstTimestamp(IndexScan scan, long to) {
     for (var step = 0; step < MAX_STEPS; step++) {
       if (scan.step(to, (key, value) -> visit(new RecordInput(value)))) {

@@ -10,13 +10,18 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The payload of an event, snapshot or durable state. A small one is part of its record. A large
- * one is written in pieces before the record that refers to it, so readers see all of it or
- * nothing.
+ * The stored form of the payload of an event, snapshot or durable state.
  *
- * @param inline the payload; without its bytes if there are pieces
- * @param number identifies the pieces
- * @param pieces 0 for a small payload
+ * <p>A payload of up to {@link #PIECE_BYTES} is stored inline in its record. A larger payload may
+ * not fit into one Raft command, so it is split into <em>pieces</em>, each with its own key. The
+ * pieces are written before the record that refers to them, so readers see either the whole payload
+ * or nothing.
+ *
+ * @param inline the payload. If the payload is stored in pieces, this has only the serializer id
+ *     and the manifest
+ * @param slice the slice in the keys of the pieces
+ * @param number the number that identifies this blob in the keys of its pieces
+ * @param pieces the number of pieces, or 0 for an inline payload
  */
 public record Blob(Payload inline, int slice, long number, int pieces) {
 
@@ -34,7 +39,10 @@ public record Blob(Payload inline, int slice, long number, int pieces) {
     return new Payload(payload.serializerId(), payload.manifest(), Bytes.EMPTY);
   }
 
-  /** Pieces of any size, which are not put together. */
+  /**
+   * Returns a blob that only identifies the keys of some pieces. The pieces may have any size and
+   * are read individually, so {@link #load} must not be used to join them.
+   */
   public static Blob ofPieces(int slice, long number, int pieces) {
     return new Blob(new Payload(0, "", Bytes.EMPTY), slice, number, pieces);
   }
@@ -56,7 +64,8 @@ public record Blob(Payload inline, int slice, long number, int pieces) {
       return inline;
     }
     var keys = pieceKeys();
-    // The last piece gives the size, so the memory is reserved before the rest is read.
+    // Read the last piece first, because it determines the total size. The memory can then be
+    // reserved before the other pieces are read.
     var last = piece(keys.get(pieces - 1), handle);
     var size = (pieces - 1) * PIECE_BYTES + last.length;
     handle.reserve(size);

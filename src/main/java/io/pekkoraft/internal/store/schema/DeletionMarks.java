@@ -24,28 +24,40 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Remembers up to which offset a feed has lost events, because a projection that is behind that
- * offset has a <em>gap</em>. A mark has only a slice and the hash of a {@link FeedTopic}, since a
- * tag may name a person.
+ * Builds and reads <em>deletion marks</em>, which let a projection detect that events were removed
+ * before it processed them (a <em>gap</em>).
  *
- * <p>Each mark has two keys. Readers use the one that is ordered by offset, so that one seek checks
- * a page. The other one lets the next sweep of the slice replace it. Two ids of a slice may be
- * swept at the same time; then a key of the first kind is left over, and is still true.
+ * <p>When a sweep removes the keys of deleted events, it records the highest removed offset for
+ * each slice and {@link FeedTopic}, such as a tag or an entity type. For example, if the mark for a
+ * tag has offset 80, a projection that has processed that tag only up to offset 50 has a gap. A
+ * mark contains only the hash of its topic, because a tag may identify a person. An instance of
+ * this class collects the marks for the events of one persistence id, and the static methods access
+ * the stored marks.
  *
- * <p>The events of a {@link EntityRemoval} leave {@link RemovalMarks} instead. The reads of this
- * class cover both kinds.
+ * <p>Each mark is stored under two keys. Readers use {@link Keys#sweptEvent}, which is ordered by
+ * topic and offset, so that a single seek can check a page of a feed for gaps. The other key,
+ * {@link Keys#deletionMark}, lets the next sweep in the slice find and replace the mark. If two ids
+ * of a slice are swept at the same time, an extra key of the first kind is left over. That is
+ * harmless, because the key still describes an event that was removed.
+ *
+ * <p>Events that were deleted by an {@link EntityRemoval} are recorded in {@link RemovalMarks}
+ * instead. {@link #hasGap} and {@link #find} check both kinds of marks.
  */
 final class DeletionMarks {
-  /** About what a mark adds to a batch. */
+  /** The approximate number of bytes that one mark adds to a batch. */
   private static final int BYTES_PER_MARK = 80;
 
-  /** The tags of an event with more would not fit its batch, and count as any tag. */
+  /**
+   * The maximum number of tags of one event that get individual marks. More marks might not fit
+   * into the batch, so an event with more tags gets a single mark for {@link FeedTopic#ANY_TAG}
+   * instead.
+   */
   private static final int MAX_TAGS = 256;
 
   private final String id;
   private final int slice;
 
-  /** The highest offset for each topic. */
+  /** The highest offset collected so far for each topic, by the topic's hash. */
   private final Map<Integer, Long> offsets = new TreeMap<>();
 
   DeletionMarks(String persistenceId) {
@@ -68,7 +80,10 @@ final class DeletionMarks {
     return topics;
   }
 
-  /** How much these topics would add to the batch. */
+  /**
+   * Returns the approximate number of bytes by which the batch would grow if marks for these topics
+   * were added.
+   */
   int bytesFor(List<Integer> topics) {
     var bytes = 0;
     for (var topic : topics) {
@@ -82,7 +97,10 @@ final class DeletionMarks {
   }
 
   /**
-   * @param removedAt see {@link DeletionMark#removedAt}
+   * Returns the collected marks, one for each topic.
+   *
+   * @param removedAt the offset at which the events' whole entity was removed, or 0 if they were
+   *     deleted in another way; see {@link DeletionMark#removedAt}
    */
   List<DeletionMark> marks(long removedAt) {
     return offsets.entrySet().stream()
@@ -90,7 +108,10 @@ final class DeletionMarks {
         .toList();
   }
 
-  /** The changes that raise the stored marks. */
+  /**
+   * Returns the mutations that store each collected mark whose offset is higher than that of the
+   * stored mark.
+   */
   Mutations raise(ReadHandle handle) {
     var changes = Mutations.builder();
     for (var mark : marks(/* removedAt= */ 0)) {
@@ -115,7 +136,7 @@ final class DeletionMarks {
     changes.put(Keys.sweptEvent(mark.topic(), mark.offset(), mark.slice()), new byte[0]);
   }
 
-  /** 0 if there is no mark. */
+  /** Returns the offset of the stored mark for a slice and topic, or 0 if there is no such mark. */
   static long storedOffset(int slice, int topic, ReadHandle handle) {
     return handle.get(Keys.deletionMark(slice, topic)).map(DeletionMarks::offsetIn).orElse(0L);
   }
@@ -124,19 +145,23 @@ final class DeletionMarks {
     return value.length == 0 ? DeletionMark.UNKNOWN_OFFSET : new RecordInput(value).number();
   }
 
-  /** For a key of {@link Keys#deletionMark}. */
+  /** Decodes a mark that is stored under a key created by {@link Keys#deletionMark}. */
   static DeletionMark ofSlice(byte[] key, byte[] value) {
     var topic = ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES);
     return new DeletionMark(Keys.sliceOf(key), topic, offsetIn(value));
   }
 
-  /** For a key of {@link Keys#sweptEvent}. */
+  /** Decodes a mark from a key created by {@link Keys#sweptEvent}. */
   static DeletionMark ofTopic(byte[] key) {
     var fields = ByteBuffer.wrap(key).position(1);
     return new DeletionMark(Keys.sliceOf(key), fields.getInt(), fields.getLong());
   }
 
-  /** Whether any of these events was swept. In doubt, it was. */
+  /**
+   * Returns true if a sweep has removed any of the events that a projection still needs. If the
+   * marks cannot rule this out, for example because two topics have the same hash, the result is
+   * also true.
+   */
   static boolean hasGap(NeededEvents needed, ReadHandle handle) {
     var found = new ArrayList<SweptEvent>();
     for (var topic : topicsOf(needed.feed())) {
@@ -157,7 +182,10 @@ final class DeletionMarks {
     return !found.isEmpty();
   }
 
-  /** Visits the needed events that removals have swept, while the visitor returns true. */
+  /**
+   * Visits the last swept event of each {@link EntityRemoval} for a topic, if the projection needs
+   * that event. Stops when the visitor returns false.
+   */
   private static void scanRemoved(
       NeededEvents needed, int topic, ReadHandle handle, Predicate<SweptEvent> visitor) {
     if (hasMarkAbove(needed.after(), RemovalMarks.summaryOf(topic), needed.feed(), handle)) {
@@ -211,7 +239,8 @@ final class DeletionMarks {
       case EVENTS_BY_TAG -> List.of(FeedTopic.of(feed).hash(), ANY_TAG);
       case EVENTS_BY_TYPE -> List.of(FeedTopic.of(feed).hash());
       case ALL_EVENTS, IDS, EVENTS_BY_ID -> List.of(allEventsOf(feed.name()));
-      case STATES_BY_TYPE, STATES_BY_TAG -> List.of(); // These never have a history.
+      // Durable states have no history in which a gap could occur.
+      case STATES_BY_TYPE, STATES_BY_TAG -> List.of();
     };
   }
 

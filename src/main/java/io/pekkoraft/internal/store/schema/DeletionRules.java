@@ -29,18 +29,28 @@ import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes events or a whole entity. The new {@link EntityHead} hides the data at once. The same
- * batch removes as many keys as fit. If keys are left, it sets a sweep mark, and this writer or a
- * later one sweeps them batch by batch, between the other requests of the id.
+ * The rules for deleting events of one persistence id, or its whole entity. An instance decides a
+ * single request.
  *
- * <p>The sweep stops at the first event that a projection still needs ({@link DeletionHolds}). The
- * id then gets {@link HeldEvents} instead of a sweep mark, and the writer comes back to it later.
+ * <p>An entity may have more keys than one batch (one Raft command) can delete, so a deletion has
+ * two phases. First, a new {@link EntityHead} hides the data immediately, and the same batch
+ * removes as many keys as fit. If keys remain, the batch also writes a <em>sweep mark</em> ({@link
+ * Keys#sweepMark}). The group's writer, which is the actor that proposes the batches, then removes
+ * the remaining keys batch by batch, between other requests for the id. This second phase is the
+ * <em>sweep</em>. The stored mark lets the next writer continue the sweep after a leader change.
  *
- * <p>A sweep leaves marks for the projections that have not read the events: {@link RemovalMarks}
- * for a {@link EntityRemoval}, and {@link DeletionMarks} for any other deletion.
+ * <p>A sweep stops at the first event that a projection still has to process (see {@link
+ * DeletionHolds}). The remaining events are retained, and are recorded in {@link HeldEvents}
+ * instead of a sweep mark. The writer returns to them later. For example, suppose that events 1 to
+ * 10 are deleted while a projection has processed only events 1 to 6. The entity immediately stops
+ * seeing all ten events, but the keys of events 7 to 10 are retained for the projection.
  *
- * <p>Keys are deleted one by one: each event has index keys elsewhere, and range deletions slow
- * down RocksDB's reads.
+ * <p>A sweep records which events it has removed, so that a projection can detect that it has
+ * missed them. It writes {@link RemovalMarks} for the events of an {@link EntityRemoval}, and
+ * {@link DeletionMarks} for all other events.
+ *
+ * <p>Keys are deleted individually, because the index keys of an event are not adjacent to the
+ * event, and because range deletions slow down reads in RocksDB.
  */
 final class DeletionRules {
   private final String id;
@@ -51,22 +61,30 @@ final class DeletionRules {
   private final DeletionMarks deleted;
   private final boolean isMarked;
 
-  /** The stored removals of the id, and the one that is being decided. */
+  /** The stored removals of the id, followed by the removal that this request adds, if any. */
   private final List<EntityRemoval> removals;
 
-  /** What this batch sweeps of each removal. */
+  /** For each removal, the marks for those of its events that this batch sweeps. */
   private final Map<EntityRemoval, DeletionMarks> removed = new LinkedHashMap<>();
 
   private final HeldEvents held;
   private final Supplier<DeletionHolds> readHolds;
 
-  /** Becomes the new head while the deletion is decided. */
+  /**
+   * The head record that this request will write. It starts as {@link #before}, and is updated
+   * while the request is decided.
+   */
   private EntityHead head;
 
-  /** Null until it is needed. */
+  /**
+   * The deleted events that projections still need. Null until {@link #holds()} is first called.
+   */
   private @Nullable DeletionHolds holds;
 
-  /** The first event that the sweep has left for projections. */
+  /**
+   * The event at which the sweep has stopped because a projection may still need it, if there is
+   * such an event.
+   */
   private Optional<EventRules.Stored> kept = Optional.empty();
 
   private Mutations raisedMarks = Mutations.NONE;
@@ -100,7 +118,8 @@ final class DeletionRules {
   RequestDecision<?> prune(Prune request) {
     var snapshots = request.snapshots();
     if (RepairFence.isOutdated(request, handle)) {
-      // Only a repetition passes, whose first attempt has raised the fence.
+      // The request is older than the entity's last repair. Accept it only if it looks like a retry
+      // whose first attempt has deleted the snapshots and thereby raised the repair fence.
       requireUnchanged(
           snapshots.isPresent() && !SnapshotRules.hasAny(keys, snapshots.get(), handle));
       return change -> Done.done();
@@ -114,7 +133,11 @@ final class DeletionRules {
         : ofEvents(request.firstKeptEvent() - 1);
   }
 
-  /** Only the loss of the newest snapshot changes a recovery, and so outdates a running actor. */
+  /**
+   * Decides the deletion of snapshots for a {@code Prune} request. Only the deletion of the newest
+   * snapshot changes what the entity recovers, so only that case raises the {@link RepairFence}
+   * against a running actor with outdated state.
+   */
   private RequestDecision<?> ofSnapshots(SnapshotCriteria criteria, Optional<Long> kept) {
     var deletion = SnapshotRules.delete(new DeleteSnapshots(id, criteria), handle);
     if (kept.filter(it -> it > criteria.maxSequenceNr()).isPresent()) {
@@ -124,7 +147,11 @@ final class DeletionRules {
     return asRepair(deletion);
   }
 
-  /** Raises the fence in the last batch, since it would refuse the request's further batches. */
+  /**
+   * Wraps a deletion so that it also raises the {@link RepairFence}. The fence is raised only in
+   * the request's last batch, because it would otherwise reject the request when that is executed
+   * again for its remaining batches.
+   */
   private RequestDecision<Done> asRepair(RequestDecision<Done> deletion) {
     return change -> {
       deletion.applyTo(change);
@@ -135,7 +162,11 @@ final class DeletionRules {
     };
   }
 
-  /** Continues earlier deletions. It writes nothing if all that is left must stay. */
+  /**
+   * Decides a {@code Sweep} request, which removes the next batch of keys that earlier deletions
+   * have left behind. The decision writes nothing if there is no sweep mark to clear and all
+   * remaining events must be retained for projections.
+   */
   RequestDecision<Swept> resume() {
     collect();
     var holders = new TreeSet<>(readersOfTombstone());
@@ -149,7 +180,10 @@ final class DeletionRules {
     };
   }
 
-  /** The projections that have yet to learn that the durable state was deleted. */
+  /**
+   * Returns the names of the projections that have not yet processed the deletion of the id's
+   * durable state.
+   */
   private List<String> readersOfTombstone() {
     return DurableStateRules.find(id, head, handle)
         .filter(state -> state.blob().isEmpty() && state.offset() > holds().expiredTo())
@@ -165,7 +199,11 @@ final class DeletionRules {
     };
   }
 
-  /** Leaves a tombstone, whose number makes an actor with the old state fail at its next write. */
+  /**
+   * Decides the deletion of a whole entity, and returns the new highest sequence number. The
+   * deletion leaves a tombstone that consumes a sequence number, so an actor that still has the old
+   * state in memory fails at its next write.
+   */
   RequestDecision<Long> ofEntity(DeleteEntity request) {
     if (request.expectedVersion().isEmpty()) {
       head.requireHighest(id, request.expectedSequenceNr());
@@ -184,7 +222,8 @@ final class DeletionRules {
       if (keepsState) {
         head = head.existing();
       } else if (head.revision() > 0) {
-        // The same for a durable state. Its readers also learn of the deletion by the tombstone.
+        // Consume a revision of the durable state too, so that an actor with the old state fails at
+        // its next write. The tombstone also informs queries of durable states about the deletion.
         head = head.withRevision(head.revision() + 1);
         DurableStateRules.put(
             DurableStateRules.tombstone(id, head.revision(), DurableStateRules.ADMIN_WRITE_ID),
@@ -193,16 +232,22 @@ final class DeletionRules {
       }
       write(change);
       if (!request.keepsState() && request.repairedAt() != DeleteEntity.UNFENCED) {
-        // The tombstone alone would accept the snapshot of an actor that counts ahead of it.
+        // Raise the repair fence too. The tombstone alone would not reject a snapshot from an
+        // outdated actor whose sequence number has reached that of the tombstone.
         RepairFence.raise(keys, change);
       }
       return head.highest();
     };
   }
 
-  /** A number that is 0 already was reset by an earlier attempt. */
+  /**
+   * Decides a request to reset the sequence number, the revision or both to 0, after the
+   * corresponding data has been deleted. If a stored number is already 0, it is assumed that an
+   * earlier attempt of the request has reset it.
+   */
   RequestDecision<Done> reset(ResetNumbers request) {
-    // The head hides the keys that are left, so they go first.
+    // Sweep the remaining keys first, because only the numbers in the head record hide them from
+    // readers.
     if (isMarked || request.sequenceNr() > 0 && !held.steps().isEmpty()) {
       var sweep = sweep();
       if (kept.isPresent() && request.sequenceNr() > 0) {
@@ -260,7 +305,8 @@ final class DeletionRules {
   RequestDecision<Boolean> purge() {
     erase(DurableStateRules.find(id, head, handle), /* isRemoval= */ false);
     var sweptTo = head.sweptTo();
-    // The head goes last, because it hides the keys that are left.
+    // Delete the head record only in the last batch, because it hides the remaining keys from
+    // readers.
     head = garbage.hasMore() ? head.withRevision(0) : EntityHead.NONE;
     return change -> {
       change.delete(keys.state());
@@ -270,10 +316,14 @@ final class DeletionRules {
     };
   }
 
-  /** The caller replaces or deletes the state's own key. */
+  /**
+   * Marks the whole entity as deleted in {@link #head}, and collects the keys that this batch can
+   * delete. The index keys and payload pieces of {@code state} are included, but the caller must
+   * replace or delete the key of the durable state itself.
+   */
   private void erase(Optional<DurableStateRules.Stored> state, boolean isRemoval) {
-    // First, because only the first record is certain to be accepted, and no later sweep would find
-    // these keys.
+    // Offer these keys first, because only the first record is certain to be accepted into the
+    // batch, and no later sweep would find them.
     garbage.offer(idEntry(), 0, dependentKeys(state));
     head = head.erased(SnapshotRules.newestSequenceNr(keys, handle));
     if (isRemoval) {
@@ -284,8 +334,9 @@ final class DeletionRules {
 
   private void collect() {
     if (head.hasUnswept()) {
-      // Not from the first event: the store would have to pass all keys that are already deleted.
-      // If the batch fills up, collectEvent lowers sweptTo again.
+      // Start after the last swept event. A scan from event 1 would make RocksDB skip over all keys
+      // that are already deleted. sweptTo is raised in advance here, and collectEvent lowers it
+      // again if the scan stops early.
       var from = keys.event(head.sweptTo() + 1);
       head = head.withSweptTo(head.deletedTo());
       handle.scan(from, Keys.after(keys.event(head.deletedTo())), this::collectEvent);
@@ -296,7 +347,8 @@ final class DeletionRules {
 
   private boolean collectEvent(byte[] key, byte[] value) {
     var event = EventRules.Stored.decode(value);
-    // An event that no earlier deletion names is deleted now, and so after all others.
+    // If no earlier deletion covers the event, the current request is deleting it. Use the maximum
+    // offset in that case, because this deletion follows all others.
     var deletion = held.deletionOf(event.event().sequenceNr(), Long.MAX_VALUE);
     if (!event.event().isPlaceholder() && holds().keeps(deletion, event.offset(), feedsOf(event))) {
       kept = Optional.of(event);
@@ -318,7 +370,9 @@ final class DeletionRules {
       mark(
           marks,
           List.of(FeedTopic.ANY_TAG),
-          DeletionMark.UNKNOWN_OFFSET); // Their tags are unknown.
+          // A placeholder stands for events that another journal has deleted, and their tags are
+          // unknown.
+          DeletionMark.UNKNOWN_OFFSET);
     }
     var summaries = marks == deleted ? 0 : deleted.bytesFor(RemovalMarks.summariesOf(topics));
     garbage.reserve(marks.bytesFor(topics) + summaries);
@@ -383,7 +437,9 @@ final class DeletionRules {
     writeHeldEvents(change);
     if (garbage.hasMore()) {
       change.put(keys.sweepMark(), new byte[0]);
-    } else if (isMarked) { // Each page of a feed would pass a needless deletion.
+      // Delete the mark only if it exists, because every page of a feed would have to skip the
+      // needless RocksDB tombstone.
+    } else if (isMarked) {
       change.delete(keys.sweepMark());
     }
   }

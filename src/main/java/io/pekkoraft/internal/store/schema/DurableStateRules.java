@@ -13,14 +13,26 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.Done;
 
-/** Saves, loads and deletes the durable state of one persistence id. */
+/**
+ * The rules for saving, loading and deleting the durable state of one persistence id.
+ *
+ * <p>Only the latest revision is stored. A deletion replaces the state with a <em>tombstone</em>,
+ * which is a revision without a payload. The tombstone preserves the revision number, and lets
+ * queries report the deletion.
+ */
 final class DurableStateRules {
-  /** Of the tombstone that the deletion of a whole entity writes. */
+  /**
+   * The write id of revisions that no actor has written, such as the tombstone left by the deletion
+   * of a whole entity.
+   */
   static final long ADMIN_WRITE_ID = StateRecord.ADMIN_WRITE_ID;
 
   private DurableStateRules() {}
 
-  /** The value of a state's key. A tombstone has no blob. */
+  /**
+   * The record that is stored under the key of a durable state. For a tombstone, {@code blob} is
+   * empty.
+   */
   record Stored(
       long offset, long revision, long timestamp, long writeId, String tag, Optional<Blob> blob) {
     static Stored decode(byte[] value) {
@@ -65,7 +77,10 @@ final class DurableStateRules {
           && feed.contains(Slices.sliceOf(persistenceId));
     }
 
-    /** The index keys and the pieces. */
+    /**
+     * Returns the keys that must be deleted together with this record: its index entries and the
+     * pieces of a large payload.
+     */
     List<byte[]> dependentKeys(String persistenceId) {
       var keys = new ArrayList<>(indexKeys(persistenceId));
       blob.ifPresent(present -> keys.addAll(present.pieceKeys()));
@@ -73,7 +88,11 @@ final class DurableStateRules {
     }
   }
 
-  /** Empty only if the id has never had a state. */
+  /**
+   * Returns the stored state or its tombstone, or empty if the head record has revision 0, as for
+   * an id that has never had a state. Throws a {@link MissingData} error if the revision named by
+   * the head record is not stored.
+   */
   static Optional<Stored> read(String persistenceId, EntityHead head, ReadHandle handle) {
     var stored = find(persistenceId, head, handle);
     if (stored.map(Stored::revision).orElse(0L) != head.revision()) {
@@ -82,7 +101,10 @@ final class DurableStateRules {
     return stored;
   }
 
-  /** For a deletion, which must also succeed if the state is missing. */
+  /**
+   * Works like {@link #read}, but does not check the result against the head record's revision.
+   * Deletions use this method, because they must succeed even if the state is missing.
+   */
   static Optional<Stored> find(String persistenceId, EntityHead head, ReadHandle handle) {
     return head.revision() == 0
         ? Optional.empty()
@@ -93,7 +115,8 @@ final class DurableStateRules {
     var persistenceId = request.persistenceId();
     var state = request.state();
     var old = read(persistenceId, head, handle);
-    // The repetition of a write whose reply was lost.
+    // If the same write is already stored, this request is a retry after a lost reply, and succeeds
+    // without a change.
     if (state.revision() == head.revision()
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
       return change -> Done.done();
@@ -111,10 +134,12 @@ final class DurableStateRules {
               + " lost.");
     }
     return change -> {
-      // A state has one entry in each index, which moves to the offset of its last change.
+      // Delete the old revision's index entries and payload pieces. A state has only one entry in
+      // each index, at the offset of its last change.
       old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
       put(request, old, change);
-      // A migration also copies the tombstone of an entity that no longer exists.
+      // A migration also copies the tombstones of deleted entities. Such a tombstone must not mark
+      // the entity as existing.
       var isCopiedTombstone = state.payload().isEmpty() && request.importedOffset() != 0;
       var next = isCopiedTombstone ? head : head.existing();
       change.putHead(new Keys(persistenceId), next.withRevision(state.revision()));
@@ -123,8 +148,11 @@ final class DurableStateRules {
   }
 
   /**
-   * A state may also take over the revision of a deletion from the same actor system. Pekko 1.7
-   * reuses that revision if the next command was stashed: see {@code
+   * Returns true if {@code state} may replace the stored revision. Normally its revision must be
+   * exactly one higher.
+   *
+   * <p>A state may also reuse the revision of a deletion that was written by the same actor system,
+   * because Pekko 1.7 reuses that revision if the next command was stashed. See {@code
    * findings/pekko-durable-state-reuses-revision.sh}.
    */
   private static boolean follows(StateRecord state, Stored old) {
@@ -146,7 +174,10 @@ final class DurableStateRules {
         persistenceId, new StateRecord(revision, 0, writeId, Optional.empty(), ""));
   }
 
-  /** A tombstone keeps the old tag, so that the readers of that tag learn of the deletion. */
+  /**
+   * Writes a state or a tombstone together with its index entries. A tombstone keeps the tag of the
+   * old state, so that queries for that tag see the deletion.
+   */
   static void put(SaveState request, Optional<Stored> old, MutationBuilder change) {
     var persistenceId = request.persistenceId();
     var state = request.state();

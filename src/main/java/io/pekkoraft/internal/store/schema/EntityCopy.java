@@ -13,8 +13,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The data of one entity in memory, picked from the changes of its group. Once filled, any thread
- * may read it.
+ * An in-memory copy of the data of one entity, extracted from the data of its event group. It is
+ * used to read an entity from the backup archive as of an earlier time, for example to restore an
+ * entity that was deleted by mistake.
+ *
+ * <p>The caller fills the copy from a single thread, with {@link #addFrom} or {@link #add}. After
+ * that, any thread may read it. The keys of the pieces of large payloads do not contain a
+ * persistence id, so the copy includes the pieces of all entities in the same slice.
  */
 public final class EntityCopy {
   private final String id;
@@ -30,7 +35,9 @@ public final class EntityCopy {
   }
 
   /**
-   * @throws CommandRefused if the copy gets too large
+   * Applies those of a group's changes that may belong to the entity, and ignores the others.
+   *
+   * @throws CommandRefused if the copy exceeds its size limit
    */
   public void add(Mutations changes) {
     changes.forEach(
@@ -47,9 +54,10 @@ public final class EntityCopy {
   }
 
   /**
-   * Takes the entity from the whole group. It reads only the keys of the entity's slice.
+   * Copies the entity's data from a read handle on its group. Only keys in the entity's slice are
+   * read.
    *
-   * @throws CommandRefused if the copy gets too large
+   * @throws CommandRefused if the copy exceeds its size limit
    */
   public EntityCopy addFrom(ReadHandle group) {
     for (var prefix : keys.ownedPrefixes()) {
@@ -76,7 +84,10 @@ public final class EntityCopy {
     return value.map(present -> key.length + present.length).orElse(0);
   }
 
-  /** The offset at which a payload of the entity was last replaced, or 0. */
+  /**
+   * Returns the offset of the last write that replaced the payload of one of the entity's events,
+   * or 0 if there was no such write.
+   */
   public long replacedAt() {
     return ReplacementRules.lastOffset(keys, data);
   }
@@ -91,9 +102,13 @@ public final class EntityCopy {
   }
 
   /**
-   * The request that puts back all events, the newest snapshot and the durable state.
+   * Returns the request that restores the entity from this copy: all its events, its newest
+   * snapshot and its durable state.
    *
-   * @throws SequenceConflict if the snapshot belongs to events in another journal
+   * @param tombstone the sequence number that the entity's deletion has consumed in the live store,
+   *     or 0 if the live store has no such tombstone
+   * @throws SequenceConflict if the snapshot is ahead of the stored events, which means that the
+   *     entity keeps its events in another journal
    */
   public Undelete undelete(long tombstone) {
     var head = EntityHead.read(data, id);

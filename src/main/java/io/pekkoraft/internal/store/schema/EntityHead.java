@@ -7,19 +7,27 @@ import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 
 /**
- * The numbers of a persistence id. They decide which of its keys count, so one write of the head
- * deletes any amount of data atomically. Invariant: {@code sweptTo, erasedAt <= deletedTo <=
- * highest}.
+ * The <em>head record</em> of a persistence id, which holds the id's sequence numbers and revision.
  *
- * @param highest the highest sequence number that was used
- * @param deletedTo the events up to this number are deleted
- * @param sweptTo the keys of the events up to this number are gone
- * @param erasedAt the number that the last deletion of the whole entity has used up, or 0.
- *     Snapshots below it are deleted
- * @param firstOffset of the id's entry in {@link FeedIndex#IDS}; 0 if it has none
- * @param revision of the durable state, or 0
- * @param exists whether anything was written since the entity was last deleted as a whole
- * @param mayHaveSnapshots false if no snapshot was saved since then, which spares a load a seek
+ * <p>The head record determines which of the id's other keys are visible. A single write of the
+ * head record can therefore delete any amount of data atomically, and a background <em>sweep</em>
+ * removes the hidden keys afterward (see {@link DeletionRules}). For example, with {@code sweptTo}
+ * 3, {@code deletedTo} 5 and {@code highest} 8, the keys of events 1 to 3 have been removed, events
+ * 4 and 5 are deleted but still have keys, and events 6 to 8 are visible.
+ *
+ * <p>Invariant: {@code sweptTo, erasedAt <= deletedTo <= highest}.
+ *
+ * @param highest the highest sequence number that has been used
+ * @param deletedTo the events up to this sequence number are deleted
+ * @param sweptTo the keys of the events up to this sequence number have been removed
+ * @param erasedAt the sequence number that the last deletion of the whole entity has consumed, or
+ *     0. Snapshots with a lower number are deleted
+ * @param firstOffset the offset of the id's entry in {@link FeedIndex#IDS}, or 0 if the id has no
+ *     entry there
+ * @param revision the revision of the durable state or of its tombstone, or 0
+ * @param exists whether anything has been written since the whole entity was last deleted
+ * @param mayHaveSnapshots false if no snapshot has been saved since the whole entity was last
+ *     deleted. Loading a snapshot then needs no seek
  */
 public record EntityHead(
     long highest,
@@ -30,7 +38,7 @@ public record EntityHead(
     long revision,
     boolean exists,
     boolean mayHaveSnapshots) {
-  /** The head of an id that has no keys. */
+  /** The value that stands for an id without a stored head record. */
   static final EntityHead NONE = new EntityHead(0, 0, 0, 0, 0, 0, false, false);
 
   static EntityHead read(ReadHandle handle, String persistenceId) {
@@ -38,8 +46,9 @@ public record EntityHead(
   }
 
   /**
-   * Like {@link #read}, but refuses an id that has data and no head. It would pass for a new one,
-   * and its next write would replace that data. Only lookups are used, which Bloom filters answer.
+   * Works like {@link #read}, but throws a {@link MissingData} error if the id has data but no head
+   * record. Such an id would otherwise be treated as new, and its next write would overwrite the
+   * data. The check uses only point lookups, which RocksDB's Bloom filters make cheap.
    */
   static EntityHead require(ReadHandle handle, String persistenceId) {
     var head = read(handle, persistenceId);
@@ -96,7 +105,10 @@ public record EntityHead(
         highest, deletedTo, sweptTo, erasedAt, firstOffset, revision, true, mayHaveSnapshots);
   }
 
-  /** For a deleted entity that is put back. */
+  /**
+   * Returns the head record from which a deleted entity continues when its data is restored (see
+   * {@link Undeletion}).
+   */
   EntityHead continuedAt(long newDeletedTo, long newErasedAt) {
     return new EntityHead(
         newDeletedTo, newDeletedTo, sweptTo, newErasedAt, 0, revision, true, false);
@@ -127,8 +139,12 @@ public record EntityHead(
   }
 
   /**
-   * An application that uses only the snapshot store has snapshots above {@link #highest}. An
-   * entity that does not exist is unchanged, so a repeated deletion uses up no further number.
+   * Returns the head record after the deletion of the whole entity, which consumes one sequence
+   * number as a tombstone. If the entity does not exist, the record is returned unchanged, so a
+   * repeated deletion does not consume another number.
+   *
+   * @param newestSnapshot the sequence number of the newest snapshot, which the tombstone must also
+   *     exceed. It is above {@link #highest} if the application uses only the snapshot store
    */
   EntityHead erased(long newestSnapshot) {
     var tombstone = Math.max(highest, newestSnapshot) + 1;
@@ -137,7 +153,7 @@ public record EntityHead(
         : this;
   }
 
-  /** Whether deleted events may still have keys. */
+  /** Returns true if the keys of some deleted events may not have been removed yet. */
   public boolean hasUnswept() {
     return sweptTo < deletedTo;
   }

@@ -12,11 +12,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Reads an {@link EntityInventory}. It accepts missing records, so that a damaged entity can be
- * deleted.
+ * Builds the {@link EntityInventory} of one entity, which describes the stored data for the tools
+ * that repair or delete entities. Unlike normal reads, the inspection tolerates missing records, so
+ * that a damaged entity can still be deleted.
  */
 final class EntityInspection {
-  /** Limits the time for which a long history occupies a reader thread. */
+  /**
+   * The maximum number of bytes of events that one inspection reads. This limits how long an entity
+   * with a long history occupies a reader thread.
+   */
   private static final int MAX_EVENT_BYTES = 16 << 20;
 
   private final String id;
@@ -36,7 +40,11 @@ final class EntityInspection {
     this.handle = handle;
   }
 
-  /** The offsets tell two histories apart that have reached the same number after a reset. */
+  /**
+   * Returns a string that changes when the entity gets a new event, newest snapshot or durable
+   * state, or is repaired. The string includes an offset, which distinguishes two histories that
+   * have reached the same sequence number before and after a reset.
+   */
   String version() {
     var snapshot =
         SnapshotRules.list(keys, head, 1, handle).stream()
@@ -81,7 +89,11 @@ final class EntityInspection {
         lastGap);
   }
 
-  /** The head does not tell it: a migrated history may begin at any number. */
+  /**
+   * Returns the sequence number of the first event that is not deleted, or the highest number plus
+   * one if there is no such event. The head record alone does not determine this number, because a
+   * migrated history may start at any sequence number.
+   */
   private long firstEvent() {
     var found = new ArrayList<Long>();
     if (head.deletedTo() < head.highest()) {

@@ -8,25 +8,33 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The deletion of a whole entity by {@code delete-entity} or {@code erase}. It is stored until all
- * events of the entity are swept.
+ * The record of a <em>removal</em>, which is the deletion of a whole entity by the command {@code
+ * delete-entity} or {@code erase}. The record is stored until the background sweep has removed the
+ * keys of all the entity's events.
  *
- * <p>A projection that starts after a removal must get none of the entity's events. Suppose that
- * events 1 to 3 of a customer are swept, and events 4 and 5 are still held back for a slow view. A
- * new view would build rows from the last two alone. So {@link FeedScan} hides the events from each
- * projection whose start is at or after {@link #at}, and {@link RemovalMarks} tells only the other
- * projections that the events are gone.
+ * <p>A projection that starts after a removal must not receive any of the entity's events. Suppose
+ * that events 1 to 3 of a customer have been swept, while events 4 and 5 are still retained for a
+ * slow projection. A new projection would then build its rows from the last two events alone.
+ * {@link FeedScan} therefore hides the events from every projection that started at or after the
+ * offset {@link #at}, and {@link RemovalMarks} reports the swept events as missing only to the
+ * other projections.
  *
- * @param after the events up to this sequence number had already been deleted, for example by
- *     retention. They leave ordinary {@link DeletionMarks}
- * @param tombstone the sequence number that the removal has used up
- * @param at the offset of the removal, or {@link #UNWRITTEN}
+ * @param after the events up to this sequence number had already been deleted before the removal,
+ *     for example by retention. They are recorded in ordinary {@link DeletionMarks}
+ * @param tombstone the sequence number that the removal has consumed
+ * @param at the offset of the write that removed the entity, or {@link #UNWRITTEN}
  */
 record EntityRemoval(long after, long tombstone, long at) {
-  /** A removal that is being decided gets its offset only when the writer applies the decision. */
+  /**
+   * The value of {@link #at} for a removal that is still being decided. The offset is assigned only
+   * when the group's writer applies the decision.
+   */
   static final long UNWRITTEN = 0;
 
-  /** The removals of an id, the oldest first. An id that is used again can have several. */
+  /**
+   * Returns the stored removals of an id, the oldest first. There can be several if the id was
+   * reused after a removal.
+   */
   static List<EntityRemoval> read(Keys keys, EntityHead head, ReadHandle handle) {
     var removals = new ArrayList<EntityRemoval>();
     if (head.erasedAt() > head.sweptTo()) {
@@ -47,12 +55,19 @@ record EntityRemoval(long after, long tombstone, long at) {
     return new RecordOutput().number(after).number(at).toArray();
   }
 
-  /** The first removal that follows an event, and has thus ended the life of its entity. */
+  /**
+   * Returns the first removal that follows the event with this sequence number, which is the
+   * removal of the entity that the event belonged to. The event itself may have been deleted
+   * earlier.
+   */
   static Optional<EntityRemoval> following(long sequenceNr, List<EntityRemoval> removals) {
     return removals.stream().filter(it -> sequenceNr <= it.tombstone).findFirst();
   }
 
-  /** The removal that has deleted an event; empty if the event was deleted in another way. */
+  /**
+   * Returns the removal that deleted the event with this sequence number, or empty if the event was
+   * deleted in another way.
+   */
   static Optional<EntityRemoval> deleting(long sequenceNr, List<EntityRemoval> removals) {
     return following(sequenceNr, removals).filter(it -> sequenceNr > it.after);
   }

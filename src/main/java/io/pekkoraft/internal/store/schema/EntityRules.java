@@ -31,9 +31,13 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.function.Supplier;
 
 /**
- * Finds the rule for each kind of request about one entity.
+ * Dispatches each kind of request about one entity to the class that has the rules for it. {@link
+ * RequestRules} creates an instance for a single request, after reading the entity's head record.
  *
- * @param holds reads how far the projections hold deletions back
+ * @param id the persistence id of the entity
+ * @param head the stored head record of the entity, which holds its sequence numbers
+ * @param holds reads which deleted events must be retained because projections have not processed
+ *     them yet
  */
 record EntityRules(String id, EntityHead head, ReadHandle handle, Supplier<DeletionHolds> holds)
     implements RequestHandler.OfEntity<RequestDecision<?>> {

@@ -19,21 +19,36 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 
-/** Appends and replays the events of one persistence id. */
+/**
+ * The rules for appending and replaying the events of one persistence id, and the format in which
+ * an event is stored.
+ *
+ * <p>An append writes each event with its entries in the {@linkplain FeedIndex indexes} for
+ * queries, and updates the id's head record ({@link EntityHead}), which makes the events visible. A
+ * replay returns the events in pages of limited size.
+ */
 final class EventRules {
-  /** A page ends with the event that reaches this size. */
+  /**
+   * The target size of a page of replayed events. The event with which the page reaches this size
+   * is the last event on the page.
+   */
   static final int PAGE_BYTES = 64 << 10;
 
-  /** Room for the key and the index entries of an event, so that its buffer rarely grows. */
+  /**
+   * The buffer space that is allocated for an event's key and index entries in addition to its
+   * value, so that the buffer rarely has to grow.
+   */
   private static final int USUAL_KEY_BYTES = 256;
 
   private EventRules() {}
 
   /**
-   * The value of an event's key.
+   * The record that is stored under the key of an event.
    *
-   * @param blob has the bytes of a large payload, which {@code event} then lacks
-   * @param skipped how many unused sequence numbers directly precede the event
+   * @param offset the position of the event in the order of all writes of the event store
+   * @param skipped the number of unused sequence numbers directly before the event
+   * @param blob refers to the pieces of a large payload, in which case {@code event} does not
+   *     contain the payload's bytes. Empty for a small payload
    */
   record Stored(long offset, EventRecord event, long skipped, Optional<Blob> blob) {
     static Stored of(long offset, EventRecord event, long skipped, Blob payload) {
@@ -52,8 +67,8 @@ final class EventRules {
     }
 
     /**
-     * The last two fields are left out while they have their usual values, which saves their bytes
-     * in nearly every event.
+     * Encodes this record. The fields {@code skipped} and {@code blob} are omitted if they are 0
+     * and empty, which saves space in nearly every event.
      */
     byte[] encode() {
       var out = new RecordOutput().number(offset).event(event);
@@ -64,7 +79,7 @@ final class EventRules {
       return out.toArray();
     }
 
-    /** The highest sequence number of the id before this event was stored. */
+    /** Returns the highest sequence number that the id had before this event was stored. */
     long predecessor() {
       return event.sequenceNr() - 1 - skipped;
     }
@@ -73,7 +88,10 @@ final class EventRules {
       return blob.map(present -> event.withPayload(present.load(handle))).orElse(event);
     }
 
-    /** The index keys and the pieces. */
+    /**
+     * Returns the keys that must be deleted together with this event: its index entries and the
+     * pieces of a large payload.
+     */
     List<byte[]> dependentKeys(String persistenceId) {
       var keys = indexKeys(persistenceId);
       blob.ifPresent(present -> keys.addAll(present.pieceKeys()));
@@ -100,24 +118,37 @@ final class EventRules {
     }
   }
 
-  /** Empty if the event is deleted, or was never stored. */
+  /**
+   * Returns the event with this sequence number, or empty if the event is deleted or is not stored.
+   */
   static Optional<Stored> find(Keys keys, long sequenceNr, EntityHead head, ReadHandle handle) {
     return head.deletedTo() < sequenceNr && sequenceNr <= head.highest()
         ? handle.get(keys.event(sequenceNr)).map(Stored::decode)
         : Optional.empty();
   }
 
-  /** False for a repetition and for a conflict. Only the stored events tell these apart. */
+  /**
+   * Returns true if the request's first event has a higher sequence number than the id has used so
+   * far. Otherwise the request is either a retry or a conflicting write, and {@link
+   * #requireRepetition} must read the stored events to tell which.
+   */
   static boolean follows(Append request, EntityHead head) {
     return request.events().get(0).sequenceNr() > head.highest();
   }
 
-  /** For a request that {@link #follows} the head. */
+  /**
+   * Adds the request's events to {@code change}, and encodes them immediately. The caller must have
+   * checked that the request {@link #follows} the head record.
+   */
   static Done append(Append request, EntityHead head, MutationBuilder change) {
     return append(request, head, change, (index, encode) -> StagedKeys.Part.of(encode.get()));
   }
 
-  /** Checks and measures the events now, so that the writer can encode them batch by batch. */
+  /**
+   * Decides an append that may need several batches. The size of the events is measured and checked
+   * now, on the calling thread, so that the group's writer can defer encoding each event until it
+   * proposes the batch that contains the event.
+   */
   static RequestDecision<Done> appendLarge(Append request, EntityHead head) {
     var id = request.persistenceId();
     var keys = new Keys(id);
@@ -128,8 +159,10 @@ final class EventRules {
   }
 
   /**
-   * Counts the keys of the pieces, since one batch must be able to delete the event. The numbers
-   * that are not known yet count as -1, which is the longest.
+   * Returns an upper bound for the size of the mutations that store an event, not counting the
+   * bytes of its payload. The bound includes the keys of the payload's pieces, because a single
+   * batch must be able to delete the event. Numbers that are not known yet are measured as -1,
+   * which has the longest encoding.
    */
   private static int maxBytes(String id, Keys keys, EventRecord event) {
     var pieces = Blob.piecesOf(event.payload());
@@ -148,8 +181,9 @@ final class EventRules {
       MutationBuilder change,
       BiFunction<Integer, Supplier<Mutations>, StagedKeys.Part> toPart) {
     var id = request.persistenceId();
-    // Numbers may be skipped, so only this check shows that the store has lost events which the
-    // caller has seen stored.
+    // Check the highest sequence number that the caller expects. Sequence numbers may be skipped,
+    // so only this check can reveal that the store has lost events that it had acknowledged to the
+    // caller.
     if (request.expectedSequenceNr() != Append.ANY) {
       head.requireHighest(id, request.expectedSequenceNr());
     }
@@ -179,10 +213,13 @@ final class EventRules {
   }
 
   /**
-   * Accepts a request that does not follow the head only if it repeats a successful one. A client
-   * repeats an append whose reply was lost. The events are compared in full, with their writer, so
-   * that those of another actor do not pass. Timestamps are left out, because the store may have
-   * set them.
+   * Accepts an append that does not {@linkplain #follows follow} the head record if all its events
+   * are already stored, and throws a {@link SequenceConflict} otherwise. This case occurs when a
+   * client retries an append whose reply was lost.
+   *
+   * <p>The events are compared in full, including the identity of the actor that wrote them, so
+   * that the events of another actor are not mistaken for a retry. Timestamps are ignored, because
+   * the store may have assigned them.
    */
   static Done requireRepetition(Append request, EntityHead head, ReadHandle handle) {
     var keys = new Keys(request.persistenceId());
@@ -212,7 +249,10 @@ final class EventRules {
     return replayUntil(stored -> false, request, head, handle);
   }
 
-  /** Ends the page before an event whose payload has pieces. */
+  /**
+   * Works like {@link #replay}, but the page stops before the first event whose payload is large
+   * enough to be stored in pieces.
+   */
   static EventPage replaySmall(Replay request, EntityHead head, ReadHandle handle) {
     return replayUntil(stored -> stored.blob().isPresent(), request, head, handle);
   }
@@ -243,7 +283,11 @@ final class EventRules {
       this.max = max;
     }
 
-    /** A full page still gets the next event, which tells it that it has more. */
+    /**
+     * Adds an event to the page, and returns true if the scan should continue. The scan continues
+     * for one more event after the page has become full. That event is not added, and only shows
+     * that more events follow.
+     */
     boolean offer(Stored stored, int size) {
       hasMore |= events.size() >= max || bytes >= PAGE_BYTES || endsPage.test(stored);
       if (!hasMore) {

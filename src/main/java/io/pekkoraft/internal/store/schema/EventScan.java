@@ -4,12 +4,21 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.stream.LongStream;
 
 /**
- * Reads the events of a persistence id in order, and fails where one is missing. Rejected writes
- * and imports leave numbers unused, so each event names its predecessor. The head names the last
- * event, and says which ones are deleted.
+ * Reads the events of one persistence id in order, and throws a {@link MissingData} error if an
+ * event is missing. Without this check, an entity would silently recover a wrong state from a
+ * replica that has lost an event.
+ *
+ * <p>A gap in the sequence numbers does not prove a loss, because rejected writes and imports leave
+ * numbers unused. Each stored event therefore records the sequence number of its predecessor, and
+ * the {@link EntityHead} records the last event and which events are deleted. For example, if event
+ * 7 names event 5 as its predecessor, then number 6 was never used, but event 5 must exist unless
+ * it is deleted.
  */
 final class EventScan {
-  /** So few events are looked up one by one, because a scan can't use the store's Bloom filters. */
+  /**
+   * The maximum number of events that are read with individual lookups instead of a scan. Lookups
+   * are cheaper for so few events, because a scan cannot use RocksDB's Bloom filters.
+   */
   private static final int MAX_LOOKUPS = 2;
 
   private final String id;
@@ -17,15 +26,17 @@ final class EventScan {
   private final EntityHead head;
   private final ReadHandle handle;
 
-  /** The events up to this number were visited, or are not asked for. */
+  /** The sequence number up to which all events have either been visited or were not requested. */
   private long reached;
 
   private boolean isStopped;
 
   interface Visitor {
     /**
-     * @param bytes the size of the stored value
-     * @return false to end the scan
+     * Receives the next event.
+     *
+     * @param bytes the size of the event's stored value
+     * @return false to stop the scan
      */
     boolean visit(EventRules.Stored event, int bytes);
   }
@@ -37,7 +48,10 @@ final class EventScan {
     this.handle = handle;
   }
 
-  /** Visits the events that are not deleted. Both bounds are inclusive. */
+  /**
+   * Visits the events in a range of sequence numbers, except deleted events. Both bounds are
+   * inclusive.
+   */
   void run(long fromSequenceNr, long toSequenceNr, Visitor visitor) {
     var from = Math.max(fromSequenceNr, head.deletedTo() + 1);
     var to = Math.min(toSequenceNr, head.highest());
@@ -53,7 +67,8 @@ final class EventScan {
       scan(from, to, visitor);
     }
     if (!isStopped && reached < to && to < head.highest()) {
-      // Only the next event can tell whether the last numbers of the range were used.
+      // Read the first event after the range, because only its predecessor shows whether the last
+      // numbers of the range were unused or their events are missing.
       scan(to + 1, head.highest(), (next, bytes) -> false);
     }
     if (!isStopped && reached < to) {

@@ -5,17 +5,27 @@ import io.pekkoraft.internal.core.common.util.PersistenceIds;
 import io.pekkoraft.internal.store.RecordOutput;
 
 /**
- * The orders in which queries read a group. Each event and each change of a durable state has an
- * offset of its own. Offsets ascend in the order of the commits, with gaps, and are never reused.
+ * The indexes from which queries read the entries of an event group in order.
+ *
+ * <p>An index key consists of the kind of index, a <em>name</em> such as a tag or an entity type,
+ * and an offset. The value refers to the event or durable state. Each event and each change of a
+ * durable state has its own offset. Offsets increase in commit order, are not consecutive, and are
+ * never reused.
  */
 public enum FeedIndex {
-  /** Events, by the entity type of their persistence id. */
+  /** The index of events by the entity type of their persistence id. */
   EVENTS_BY_TYPE('E'),
   EVENTS_BY_TAG('T'),
-  /** The last change of each durable state, by the entity type of its persistence id. */
+  /**
+   * The index of durable states by the entity type of their persistence id. Each state has one
+   * entry, at the offset of its last change.
+   */
   STATES_BY_TYPE('D'),
   STATES_BY_TAG('C'),
-  /** Persistence ids, at the offset of their first event. The name is empty. */
+  /**
+   * The index of persistence ids. Each id has one entry, at the offset of its first event. The name
+   * is empty, apart from the prefix of the id's namespace.
+   */
   IDS('I');
 
   private static final FeedIndex[] ALL = values();
@@ -40,20 +50,26 @@ public enum FeedIndex {
   }
 
   /**
-   * The value of an index key.
+   * Returns the value of an index entry, which identifies an event or a durable state.
    *
-   * @param number the sequence number or the revision
+   * @param number the sequence number of the event, or the revision of the state
    */
   static byte[] entry(String persistenceId, long number) {
     return new RecordOutput().text(persistenceId).number(number).toArray();
   }
 
-  /** The name under which an id is indexed for a tag. Each namespace has its own names. */
+  /**
+   * Returns the index name for a tag of the given id. The name is qualified with the id's
+   * namespace, so that the same tag in different namespaces has separate entries.
+   */
   static String name(String persistenceId, String tag) {
     return Namespace.of(persistenceId).qualify(tag);
   }
 
-  /** The name for the entity type, which is empty for an id without a separator. */
+  /**
+   * Returns the index name for the entity type of an id, qualified with the id's namespace. The
+   * entity type is empty if the id contains no separator.
+   */
   public static String typeOf(String persistenceId) {
     return name(persistenceId, PersistenceIds.typeOf(Namespace.local(persistenceId)));
   }

@@ -20,28 +20,52 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Reads one page of a feed: first a stretch of its index, then the records that it refers to.
+ * Reads one page of a feed from an event group, to answer a {@link Fetch}. A <em>feed</em> is the
+ * ordered sequence of entries that one query reads, such as all events with one tag. The scan first
+ * collects references from a range of the feed's index, and then loads the records that they refer
+ * to.
  *
- * <p>A page must have each entry up to its {@code readTo}, because the reader continues after that
- * offset. So every limit below ends the page by lowering {@code readTo}; none drops an entry.
+ * <p>A page must contain every entry up to its {@code readTo} offset, because the reader continues
+ * after that offset. Every limit in this class therefore shortens the page by lowering {@code
+ * readTo}, and never just drops an entry. For example, if the entry at offset 90 does not fit,
+ * {@code readTo} becomes 89.
+ *
+ * <p>The index may also have entries for <em>hidden</em> events, which this reader must not see
+ * (see {@link #isHidden}). An id with hidden events has a <em>mark</em>, which is a key that
+ * records an unfinished write or deletion (see {@link Keys}).
  */
 final class FeedScan {
-  /** Also counts the index entries of other slices. */
+  /**
+   * The maximum number of index entries that are collected for one page. Entries of slices outside
+   * the feed count as well.
+   */
   static final int MAX_INDEX_ENTRIES = 512;
 
-  /** How many entries of hidden events a page passes in one index. */
+  /** The maximum number of entries of hidden events that one page skips for each index name. */
   static final int MAX_HIDDEN_ENTRIES = 16_384;
 
-  /** Reading the head of a further id counts as passing this many entries. */
+  /**
+   * The cost of a hidden entry for which an id's head record must be read first, counted toward
+   * {@link #MAX_HIDDEN_ENTRIES}.
+   */
   private static final int ENTRIES_PER_HEAD = 16;
 
-  /** Of each {@link IndexScan}. A page among deleted keys ends then, even if it is empty. */
+  /**
+   * The maximum number of steps of each {@link IndexScan}. If a long run of deleted keys uses up
+   * these steps, the page is returned even if it is empty.
+   */
   private static final int MAX_STEPS = 192;
 
-  /** How many records are looked up together. Each has at most 32 KiB of its payload. */
+  /**
+   * The maximum number of records that are looked up in one call. Each record contains at most 32
+   * KiB of payload, because larger payloads are stored separately.
+   */
   private static final int MAX_LOOKUPS = 64;
 
-  /** More deleted marks than this are not passed, and count as a mark. */
+  /**
+   * The maximum number of deleted marks that {@link #mayHave} skips. If there are more, the method
+   * assumes that a mark exists.
+   */
   private static final int MAX_DELETED_MARKS = 256;
 
   private record Reference(long offset, String persistenceId, long number) {}
@@ -52,7 +76,10 @@ final class FeedScan {
   private final Map<String, EntityHead> heads = new LinkedHashMap<>();
   private final Map<String, List<EntityRemoval>> removals = new LinkedHashMap<>();
 
-  /** By offset, which merges the indexes of several names. */
+  /**
+   * The collected index entries, sorted by offset. The sorting merges the entries of several index
+   * names.
+   */
   private final TreeMap<Long, Reference> references = new TreeMap<>();
 
   private final List<Entry> entries = new ArrayList<>();
@@ -91,15 +118,17 @@ final class FeedScan {
         references.values().stream()
             .filter(reference -> request.feed().contains(Slices.sliceOf(reference.persistenceId())))
             .toList());
-    // In the same read handle as the entries, so no sweep can pass between the two.
+    // Check for a gap with the same read handle that provided the entries, so that no sweep can
+    // remove events between the two reads.
     var needed = new NeededEvents(request.feed(), request.after(), 0, request.removedTo());
     var hasGap = request.isForProjection() && DeletionMarks.hasGap(needed, handle);
     return new FeedPage(entries, readTo, end, nextBytes, hasGap);
   }
 
   /**
-   * Adds an entry, or ends the page before it. The first entry may exceed a small page, so that the
-   * reader advances.
+   * Adds an entry to the page and returns true, or ends the page before the entry and returns false
+   * if the entry does not fit. The first entry may exceed the requested page size, up to {@link
+   * FeedPage#MAX_BYTES}, so that a reader with small pages still makes progress.
    */
   private boolean offer(Entry entry) {
     bytes += entry.bytes();
@@ -114,7 +143,7 @@ final class FeedScan {
   private void replay(String id) {
     var head = EntityHead.require(handle, id);
     if (head.highest() >= request.numbers().to()) {
-      readTo = Long.MAX_VALUE; // No later event is in the range.
+      readTo = Long.MAX_VALUE; // No future event can be in the requested range of sequence numbers.
     }
     new EventScan(id, head, handle)
         .run(
@@ -129,14 +158,21 @@ final class FeedScan {
             });
   }
 
-  /** Merges the indexes of the entity types, so that a write needs no further key. */
+  /**
+   * Collects the entries of all events in a namespace by merging the index entries of all its
+   * entity types. A separate index of all events would cost an additional key for each event.
+   */
   private void collectAllTypes(Namespace namespace) {
     var types =
         IndexNames.of(handle, FeedIndex.EVENTS_BY_TYPE).stream().filter(namespace::contains);
     collect(FeedIndex.EVENTS_BY_TYPE, types.toArray(String[]::new));
   }
 
-  /** The names take turns, so that none passes deleted keys beyond the end of the page. */
+  /**
+   * Collects the index entries of the given names into {@link #references}. The scans of the names
+   * advance in turn, one step at a time, so that no scan spends much time skipping deleted keys
+   * that lie beyond the end of the page.
+   */
   private void collect(FeedIndex index, String... names) {
     mayHideEvents =
         (index == FeedIndex.EVENTS_BY_TYPE || index == FeedIndex.EVENTS_BY_TAG)
@@ -154,7 +190,11 @@ final class FeedScan {
     open.forEach(collector -> endAt(collector.scan.position()));
   }
 
-  /** Only an id with a mark has hidden events, so a page without marks needs no heads. */
+  /**
+   * Returns true if the group may have a mark with the given key prefix. Only an id with a mark can
+   * have hidden events, so if there are no marks, the page can be read without checking head
+   * records.
+   */
   private boolean mayHave(byte[] marks) {
     var found = new ArrayList<byte[]>();
     return !handle.tryScan(
@@ -167,7 +207,10 @@ final class FeedScan {
     references.tailMap(readTo, false).clear();
   }
 
-  /** Adds the index entries of one name to the references, of which only the lowest are kept. */
+  /**
+   * Adds the index entries of one name to {@link #references}. If there are too many references,
+   * only those with the lowest offsets are kept, and the page is shortened accordingly.
+   */
   private final class Collector {
     final int limit =
         Math.min(MAX_INDEX_ENTRIES, 1 + request.maxBytes() / FeedPage.ENTRY_OVERHEAD_BYTES);
@@ -200,8 +243,9 @@ final class FeedScan {
   }
 
   /**
-   * Whether an event belongs to an unfinished write, or is deleted and held back only for other
-   * readers.
+   * Returns true if the reader must not see an event. This applies to an event of an unfinished
+   * write, to a deleted event unless the reader is a projection, and to an event of a removed
+   * entity that the reading projection ignores (see {@link EntityRemoval}).
    */
   private boolean isHidden(Reference reference) {
     return reference.number() > headOf(reference).highest()
@@ -211,7 +255,9 @@ final class FeedScan {
 
   private boolean isOfIgnoredEntity(Reference reference) {
     if (reference.offset() > request.removedTo()) {
-      return false; // A removal follows the events of its entity.
+      // A removal has a higher offset than its entity's events, so no ignored removal can cover
+      // this event.
+      return false;
     }
     var ofId =
         removals.computeIfAbsent(
@@ -244,8 +290,9 @@ final class FeedScan {
   }
 
   /**
-   * How many further records the page needs if they are like the earlier ones. A lookup beyond the
-   * end of the page would be wasted.
+   * Estimates how many more records are needed to fill the page, assuming that they are as large as
+   * the previous records on average. Looking up records beyond the end of the page would be wasted
+   * work.
    */
   private int likelyToFit() {
     var room = Math.max(0, request.maxBytes() - bytes);
@@ -274,7 +321,8 @@ final class FeedScan {
       return Optional.of(
           Entry.of(reference.offset(), name, DurableStateRules.Stored.decode(state).load(handle)));
     }
-    // The deletion of an event that was already missing leaves its index entries.
+    // A missing record is an error only if the event should be visible. If an event was already
+    // missing when it was deleted, its index entries remain.
     if (value.isEmpty() && !isHidden(reference) && !isDeleted(reference)) {
       throw MissingData.event(name, reference.number());
     }

@@ -9,12 +9,25 @@ import io.pekkoraft.internal.store.ProjectionIds;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Connects a write with the feeds to which it may add entries. */
+/**
+ * Identifies a feed regardless of its slice range. A feed is the ordered sequence of entries that
+ * one query reads, and an example of a topic is "events with the tag {@code orders}".
+ *
+ * <p>Topics connect writes with queries. {@link #forEachOf} lists the topics to which a write may
+ * add entries, and a live query needs to fetch again only if the topic of its feed is among them.
+ * {@link DeletionMarks} also uses topics, to record which feeds have lost events.
+ */
 public record FeedTopic(Kind kind, String name) {
-  /** The hash of a deletion mark that stands for all tags, where they are many or unknown. */
+  /**
+   * The topic hash of a deletion mark that applies to all tags. It is used if a deleted event has
+   * too many tags or its tags are unknown.
+   */
   public static final int ANY_TAG = 0;
 
-  /** The deletion of a state does not name its tag, so all tags of states share a topic. */
+  /**
+   * The single topic for all tags of durable states. The tags share a topic because a request that
+   * deletes a state does not contain the state's tag.
+   */
   private static final FeedTopic TAGGED_STATES = new FeedTopic(Kind.STATES_BY_TAG, "");
 
   public static FeedTopic of(Feed feed) {
@@ -23,16 +36,19 @@ public record FeedTopic(Kind kind, String name) {
         : new FeedTopic(feed.kind(), feed.name());
   }
 
-  /** The same on all nodes. If two topics share it, a reader fetches in vain. */
+  /**
+   * Returns a hash of this topic that is the same on all nodes. If two topics have the same hash, a
+   * write to one topic causes an unnecessary fetch by the live queries of the other.
+   */
   public int hash() {
     return 31 * name.hashCode() + kind.name().hashCode();
   }
 
-  /** Visits each topic of a write once. */
+  /** Visits each topic to which a write may add entries. Each topic is visited once. */
   public static void forEachOf(IdRequest<?> write, Consumer<FeedTopic> visitor) {
     var id = write.persistenceId();
     if (ProjectionIds.nameOf(id).isPresent()) {
-      return; // Rows and offsets are in no feed.
+      return; // The rows and offsets of a projection do not appear in any feed.
     }
     var type = FeedIndex.typeOf(id);
     if (write instanceof Undelete undelete && !undelete.history().events().isEmpty()) {

@@ -12,17 +12,25 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The evicted node incarnations whose requests a group refuses. They are one value in the group's
- * data. Uids are random and never return, so the value stays valid when a restore or a recovery
- * numbers the evictions anew. Immutable.
+ * The set of evicted nodes whose requests an event group rejects. Immutable.
+ *
+ * <p>A node that the cluster has evicted may still be running, while its entities have been
+ * restarted on other nodes. Rejecting its requests prevents the old actors from writing. The whole
+ * set is stored under one key in the group's data.
+ *
+ * <p>Each run of a node is identified by its uid. Uids are random and are not reused, so the set
+ * remains valid when a restore or a recovery renumbers the evictions.
  */
 public final class FencedNodes {
-  /** The oldest are forgotten. So many uids take at most 10 KiB, which fits into any batch. */
+  /**
+   * The maximum number of uids in the set. The oldest uids are dropped first. This many uids take
+   * at most 10 KiB, which fits into any batch.
+   */
   public static final int MAX_KEPT = 1000;
 
   static final FencedNodes NONE = new FencedNodes(List.of());
 
-  /** The oldest first. */
+  /** The uids of the fenced nodes, the oldest first. */
   private final Set<Long> uids;
 
   private FencedNodes(List<Long> uids) {
@@ -41,7 +49,10 @@ public final class FencedNodes {
     return uids.containsAll(evicted);
   }
 
-  /** All of {@code evicted} become the newest, so that none of them displaces another. */
+  /**
+   * Returns this set with the uids in {@code evicted} added. All these uids become the newest
+   * entries, even if they were already present, so that the size limit drops other uids first.
+   */
   public FencedNodes with(List<Long> evicted) {
     var next = new ArrayList<>(uids);
     next.removeAll(evicted);
@@ -49,7 +60,7 @@ public final class FencedNodes {
     return new FencedNodes(next.subList(Math.max(0, next.size() - MAX_KEPT), next.size()));
   }
 
-  /** The step that stores this value. */
+  /** Returns the mutations that store this set in the group's data. */
   public Mutations toStep() {
     return Mutations.builder()
         .put(Keys.FENCED_NODES, new RecordOutput().list(uids, RecordOutput::number).toArray())
@@ -57,7 +68,9 @@ public final class FencedNodes {
   }
 
   /**
-   * @throws CommandRefused if the sender is fenced
+   * Checks that a request does not come from a fenced node.
+   *
+   * @throws CommandRefused if the sender's uid is in this set
    */
   public void requireAbsent(RequestSender sender) {
     if (uids.contains(sender.uid())) {

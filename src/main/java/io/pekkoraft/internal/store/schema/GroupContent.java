@@ -22,21 +22,32 @@ import java.util.function.LongConsumer;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Visits the entities of a group, record by record and in the order of the slices. Like any reader,
- * it leaves out the keys of unfinished changes and those that await their sweep, and it fails where
- * data is missing.
+ * Reads the logical content of an event group record by record, for an export. Entities are visited
+ * in the order of their slices.
+ *
+ * <p>Like any other reader, this class omits the keys of unfinished writes, and deleted data whose
+ * keys the background sweep has not removed yet. It throws a {@link MissingData} error if data that
+ * should exist is missing. It also provides the {@linkplain DeletionMarks deletion marks} and
+ * {@linkplain OffsetGaps offset gaps}, which a store that imports the export needs so that queries
+ * and projections can resume correctly.
  */
 public record GroupContent(ReadHandle handle) {
-  /** About 20 MB of heap. */
+  /**
+   * The approximate number of marks that {@link #removalMarks} sorts in memory at a time. This many
+   * marks need about 20 MB of heap.
+   */
   private static final int MARKS_PER_PASS = 250_000;
 
   private static final BinaryOperator<DeletionMark> HIGHER =
       BinaryOperator.maxBy(Comparator.comparingLong(DeletionMark::offset));
 
-  /** Gets the events of one id. */
+  /** Receives the events of one persistence id in order. */
   public interface EventVisitor {
     /**
-     * @param skipped the unused sequence numbers since the previous event or the deleted ones
+     * Receives the next event.
+     *
+     * @param skipped the number of unused sequence numbers directly before this event, not counting
+     *     numbers within the range of deleted events
      */
     void visit(EventRecord event, long offset, long skipped);
   }
@@ -50,7 +61,10 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /**
-   * @param isWanted gets the offset and the tags, before a large payload is loaded
+   * Visits the events of an id in order, except deleted events.
+   *
+   * @param isWanted selects events by their offset and tags. It is called before a large payload is
+   *     loaded
    */
   public void events(
       String id,
@@ -69,13 +83,16 @@ public record GroupContent(ReadHandle handle) {
     new EventScan(id, head, handle).run(1, Long.MAX_VALUE, ifWanted);
   }
 
-  /** Whether the last event of an id has at most this offset, and so all its events have. */
+  /**
+   * Returns true if the id's last event is stored and its offset is at most {@code offset}. In that
+   * case, the id has no event with a higher offset.
+   */
   public boolean endsBy(String id, EntityHead head, long offset) {
     var last = handle.get(new Keys(id).event(head.highest()));
     return last.isPresent() && EventRules.Stored.decode(last.get()).offset() <= offset;
   }
 
-  /** The newest first. */
+  /** Visits the snapshots of an id, the newest first. */
   public void snapshots(String id, EntityHead head, Consumer<SnapshotRecord> visitor) {
     var next = SnapshotRules.load(id, SnapshotCriteria.ALL, head, handle);
     while (next.isPresent()) {
@@ -85,15 +102,20 @@ public record GroupContent(ReadHandle handle) {
     }
   }
 
-  /** Visits the durable state or its tombstone, with its offset. */
+  /**
+   * Visits the durable state of an id, or the tombstone of a deleted state, together with its
+   * offset. Does nothing if the id has neither.
+   */
   public void state(String id, EntityHead head, ObjLongConsumer<StateRecord> visitor) {
     DurableStateRules.read(id, head, handle)
         .ifPresent(it -> visitor.accept(it.load(handle), it.offset()));
   }
 
   /**
-   * Visits one mark for each slice and topic, apart from those of removals. The deleted events that
-   * still have keys count as swept, because {@link #events} leaves them out.
+   * Visits one {@linkplain DeletionMarks deletion mark} for each slice and topic that has lost
+   * events. The marks of removed entities are visited by {@link #removalMarks} instead. Deleted
+   * events that still have keys are treated as if they had been swept, because {@link #events}
+   * omits them.
    */
   public void deletionMarks(Consumer<DeletionMark> visitor) {
     var due = new TreeMap<byte[], DeletionMark>(Arrays::compareUnsigned);
@@ -107,7 +129,7 @@ public record GroupContent(ReadHandle handle) {
         (key, value) -> {
           var mark = DeletionMarks.ofTopic(key);
           if (mark.offset() > DeletionMarks.storedOffset(mark.slice(), mark.topic(), handle)) {
-            add.accept(mark); // It is left over from two sweeps at the same time.
+            add.accept(mark); // This key is left over from two concurrent sweeps in one slice.
           }
         });
     scan(
@@ -121,8 +143,10 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /**
-   * Visits the marks of the removed entities. Here too, events that still have keys count as swept.
-   * The keys are ordered by topic, so they are sorted in memory, some slices at a time.
+   * Visits the {@linkplain RemovalMarks marks of removed entities} in the order of their slices.
+   * Deleted events that still have keys are treated as if they had been swept, because {@link
+   * #events} omits them. The stored marks are ordered by topic, so this method sorts them in
+   * memory, a range of slices at a time.
    */
   public void removalMarks(Consumer<DeletionMark> visitor) {
     var counts = new int[Slices.COUNT];
@@ -154,7 +178,10 @@ public record GroupContent(ReadHandle handle) {
     return marks.values();
   }
 
-  /** A removal that is partly swept has two marks for a topic. */
+  /**
+   * Visits the stored removal marks, and then the marks computed for the events of removed entities
+   * that still have keys. A partly swept removal can therefore yield two marks for the same topic.
+   */
   private void unorderedRemovalMarks(Consumer<DeletionMark> visitor) {
     scan(Keys.REMOVAL_MARKS, (key, value) -> visitor.accept(RemovalMarks.decode(key, value)));
     scan(
@@ -165,8 +192,12 @@ public record GroupContent(ReadHandle handle) {
   }
 
   /**
-   * @param removal selects the events that it has deleted. If empty, the result has the marks of
-   *     other deletions, and the summaries of the removals
+   * Returns the marks that a sweep would write for the deleted events of an id that still have
+   * keys.
+   *
+   * @param removal if present, only the events that this removal has deleted are considered. If
+   *     empty, the result contains the marks for the events of all other deletions, and the
+   *     {@linkplain RemovalMarks#summaryOf summary marks} for the events of removals
    */
   private List<DeletionMark> marksOfUnswept(String id, Optional<EntityRemoval> removal) {
     var keys = new Keys(id);
@@ -188,7 +219,10 @@ public record GroupContent(ReadHandle handle) {
     return marks.marks(removal.map(EntityRemoval::at).orElse(0L));
   }
 
-  /** The ranges up to {@code end} from which a slice of this group lets no query resume. */
+  /**
+   * Returns the ranges of offsets up to {@code end} that are not part of a slice's history, and
+   * from which a query therefore must not resume (see {@link OffsetGaps}).
+   */
   public List<OffsetRange> gaps(int slice, long end) {
     return OffsetGaps.of(handle, slice, end);
   }

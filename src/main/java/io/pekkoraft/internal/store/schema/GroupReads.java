@@ -19,7 +19,11 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Answers the reads that concern a whole group. */
+/**
+ * Answers the read requests that concern a whole event group rather than a single entity, such as
+ * listing persistence ids or fetching a page for a query. {@link RequestRules} creates an instance
+ * for each such request.
+ */
 public record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
   @Override
   public List<IdSummary> listIds(ListIds request) {

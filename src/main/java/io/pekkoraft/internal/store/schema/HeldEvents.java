@@ -15,23 +15,37 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The deletions of one persistence id whose events still have keys, the oldest first. Each has its
- * own time. With only one, an entity that deletes regularly would never get rid of its first, and a
- * projection that is always a little behind would lose events when that expires.
+ * The deletions of one persistence id whose events still have keys, the oldest first. Deleted
+ * events keep their keys ("are held") until they are swept, which is delayed while a projection has
+ * not processed them, but only until the deletion expires (see {@link DeletionHolds}).
+ *
+ * <p>Each deletion is recorded with its own offset, which determines when it expires. A single
+ * offset for the id would not work for an entity that deletes events regularly while a projection
+ * is always slightly behind. The id would always have some retained events, so it would keep the
+ * offset of its first deletion. When that deletion expired, the projection would lose events that
+ * had only just been deleted.
  */
 public record HeldEvents(List<Step> steps) {
   static final HeldEvents NONE = new HeldEvents(List.of());
   static final int MAX_STEPS = 16;
 
-  /** The events up to a sequence number were deleted by the write with an offset. */
+  /**
+   * One deletion of events.
+   *
+   * @param toSequenceNr the highest sequence number that was deleted
+   * @param deletion the offset of the write that deleted the events
+   */
   record Step(long toSequenceNr, long deletion) {}
 
   /**
-   * An id that has deleted events with keys.
+   * Describes a persistence id that has deleted events whose keys have not been removed yet.
    *
-   * @param deletion the offset of the oldest of these deletions
-   * @param isKept whether a sweep would remove none of them
-   * @param holders the projections that have yet to process the first of them
+   * @param deletion the offset of the oldest deletion of these events
+   * @param events the number of these events, estimated from their sequence numbers
+   * @param isKept true if the first of these events must be retained, so that a sweep would not
+   *     remove any event
+   * @param holders the names of the projections that have not yet processed the first of these
+   *     events
    */
   public record Found(
       String id, long deletion, long events, boolean isKept, List<String> holders) {}
@@ -50,7 +64,10 @@ public record HeldEvents(List<Step> steps) {
         .toArray();
   }
 
-  /** The offset of the write that has deleted an event; {@code otherwise} if none of these has. */
+  /**
+   * Returns the offset of the write that deleted the event with this sequence number, or {@code
+   * otherwise} if no recorded deletion covers the event.
+   */
   long deletionOf(long sequenceNr, long otherwise) {
     for (var step : steps) {
       if (sequenceNr <= step.toSequenceNr()) {
@@ -65,8 +82,9 @@ public record HeldEvents(List<Step> steps) {
   }
 
   /**
-   * If there are too many, two neighbors become one with the earlier time. So events may expire a
-   * little early, but never late.
+   * Returns these deletions with {@code next} appended. If that would exceed {@link #MAX_STEPS},
+   * two adjacent deletions are merged into one that has the earlier offset. Retained events may
+   * therefore expire a little early, but never late.
    */
   HeldEvents with(Step next) {
     var all = new ArrayList<>(steps);
@@ -83,7 +101,10 @@ public record HeldEvents(List<Step> steps) {
     return new HeldEvents(all);
   }
 
-  /** Tells the feeds that have an event. */
+  /**
+   * Returns a predicate that is true for the feeds (by tag, by entity type, or of all events) that
+   * contain the given event.
+   */
   static Predicate<Feed> feedsOf(String id, EventRecord event) {
     return feed ->
         feed.contains(Slices.sliceOf(id))
@@ -98,9 +119,10 @@ public record HeldEvents(List<Step> steps) {
   }
 
   /**
-   * The next ids that have deleted events with keys. It reads one event of each.
+   * Returns the next page of at most {@code limit} ids that have deleted events whose keys have not
+   * been removed yet. One event is read for each id.
    *
-   * @param after the last id of the previous page; empty for the first page
+   * @param after the last id of the previous page, or an empty string for the first page
    */
   public static List<Found> find(ReadHandle handle, String after, int limit, DeletionHolds holds) {
     var found = new ArrayList<Found>();

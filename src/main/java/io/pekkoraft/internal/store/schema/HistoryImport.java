@@ -14,14 +14,23 @@ import java.util.List;
 import org.apache.pekko.Done;
 
 /**
- * Lets a store continue the history of another. That history lies in the {@linkplain OffsetGaps
- * gap} before this store's first write, and has no {@link TimeMark}s. So each slice records where
- * it ends: up to there, queries may resume outside its gaps, and find entries by their timestamps.
+ * The rules that let this event store continue a history that was imported from another journal or
+ * event store, so that queries and projections can resume from their old offsets.
+ *
+ * <p>Without further information, the imported offsets would be rejected, because they lie in the
+ * {@linkplain OffsetGaps offset gap} before this store's first write. They also have no {@link
+ * TimeMark}s with which to convert them into times. Each slice therefore records the last offset of
+ * its imported history, and the gaps within that history. Up to that offset, a query may resume
+ * from any offset outside these gaps, and a query by time uses the timestamps of the entries.
  */
 final class HistoryImport {
   private HistoryImport() {}
 
-  /** The offsets up to the result were assigned by another journal or store. */
+  /**
+   * Returns the end of a slice's imported history: the offsets up to the result were assigned by
+   * another journal or event store. If the slice has no import record, the result is the highest
+   * offset below {@link Offsets#IMPORT_LIMIT}.
+   */
   static long lastOffset(ReadHandle handle, int slice) {
     return handle
         .get(Keys.lastImportedOffset(slice))
@@ -29,7 +38,10 @@ final class HistoryImport {
         .orElse(Offsets.IMPORT_LIMIT - 1);
   }
 
-  /** The first gaps of the imported history that end at or above an offset. */
+  /**
+   * Returns, in ascending order, at most {@code limit} gaps of a slice's imported history that end
+   * at or above the offset {@code from}.
+   */
   static List<OffsetRange> gaps(ReadHandle handle, int slice, long from, int limit) {
     var gaps = new ArrayList<OffsetRange>();
     var record = handle.get(Keys.lastImportedOffset(slice)).map(RecordInput::new);

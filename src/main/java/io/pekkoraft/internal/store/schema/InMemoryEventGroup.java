@@ -7,14 +7,21 @@ import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.replica.Mutations;
 import java.util.function.LongSupplier;
 
-/** Applies the rules to a sorted map, without Raft. Not thread-safe. */
+/**
+ * An event group that executes requests synchronously on a sorted map in memory, without Raft or
+ * RocksDB. It applies the same {@link RequestRules} as a real group, and performs follow-up work,
+ * such as removing the keys of deleted data, immediately. It is used for in-memory views and in
+ * tests. Not thread-safe.
+ */
 public final class InMemoryEventGroup extends InMemoryHandle {
   private final ProjectionDecider projections;
   private final int maxStepBytes;
   private final LongSupplier wallClock;
 
   /**
-   * @param wallClock returns milliseconds since 1970
+   * Creates an empty group.
+   *
+   * @param wallClock returns the current time in milliseconds since 1970
    */
   public InMemoryEventGroup(
       ProjectionDecider projections, int maxBatchBytes, LongSupplier wallClock) {
@@ -23,12 +30,16 @@ public final class InMemoryEventGroup extends InMemoryHandle {
     this.wallClock = wallClock;
   }
 
-  /** Returns the result, or throws the refusal. */
+  /**
+   * Executes a request and its follow-up work, and returns the result. If the rules reject the
+   * request, this method throws the exception that states the reason.
+   */
   public <R> R execute(EventRequest<R> request) {
     var change =
         new MutationBuilder(
             WriterHandover.lastOffset(this), request.slice(), wallClock.getAsLong(), maxStepBytes);
-    @SuppressWarnings("unchecked") // The rules give each request a result of its type.
+    // The rules return a result of the type that the request declares.
+    @SuppressWarnings("unchecked")
     var result =
         (R)
             RequestRules.decide(request, this, projections, /* isOnlyGroup= */ true)

@@ -9,7 +9,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
-/** Keys and values of a group in a sorted map. Not thread-safe. */
+/**
+ * A {@link ReadHandle} that keeps the keys and values of an event group in a sorted map in memory.
+ * Unlike a handle on a real replica, it is not a snapshot: it reflects each {@link #write}
+ * immediately. Not thread-safe.
+ */
 public class InMemoryHandle implements ReadHandle {
   private final NavigableMap<byte[], byte[]> data = new TreeMap<>(Arrays::compareUnsigned);
   private long lastBatch;

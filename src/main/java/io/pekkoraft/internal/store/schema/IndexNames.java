@@ -10,13 +10,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the names in an index, and perhaps some whose entries are all deleted. The entries of a
- * name may begin with millions of deleted keys, which each page of a query would otherwise pass.
+ * Lists the names in a {@link FeedIndex}, such as all entity types. The result may include names
+ * whose entries have all been deleted.
+ *
+ * <p>A query for all events needs this list for every page. The obvious method is to seek to the
+ * first entry of each name, but the entries of a name may start with millions of deleted keys,
+ * which RocksDB would have to skip one by one until they are compacted. This class instead gives up
+ * on a long run of deleted keys, and determines the name to which those keys belong by bisection.
+ * The bisection uses <em>probes</em>, which are scans that give up after a few deleted keys.
  */
 final class IndexNames {
   private static final int MAX_SKIPPED_BY_PROBE = 8;
 
-  /** The kind of the index and the length of the name. */
+  /**
+   * The size of the start of an index key: one byte for the kind of index, and two bytes for the
+   * length of the name.
+   */
   private static final int HEADER_BYTES = 3;
 
   private final ReadHandle handle;
@@ -44,7 +53,9 @@ final class IndexNames {
     if (!handle.tryScan(from, end, IndexScan.MAX_SKIPPED, this::take)) {
       findDeleted();
       if (found == null) {
-        handle.scan(from, end, this::take); // A compaction has changed the answers of the probes.
+        // The bisection has failed, which can happen if a compaction changes the results of the
+        // probes. Fall back to an unlimited scan.
+        handle.scan(from, end, this::take);
       }
     }
     return found != null;
@@ -55,7 +66,10 @@ final class IndexNames {
     return false;
   }
 
-  /** Bisects for the name of the key at which a probe gives up. */
+  /**
+   * Uses bisection to find the name in the deleted key at which a probe gives up, and stores the
+   * name in {@link #found}. Leaves the field null if the result is not a valid name.
+   */
   private void findDeleted() {
     var header = extend(Arrays.copyOf(from, 1), HEADER_BYTES);
     var length = Short.toUnsignedInt(ByteBuffer.wrap(header).getShort(1));
@@ -72,7 +86,10 @@ final class IndexNames {
     }
   }
 
-  /** The highest continuation of {@code prefix} that a probe reaches. */
+  /**
+   * Extends {@code prefix} bit by bit to {@code length} bytes, and returns the highest such key
+   * that a probe reaches without giving up or finding an entry.
+   */
   private byte[] extend(byte[] prefix, int length) {
     var key = Arrays.copyOf(prefix, length);
     for (var bit = prefix.length * Byte.SIZE; bit < length * Byte.SIZE; bit++) {

@@ -4,11 +4,19 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.function.BiPredicate;
 
 /**
- * Reads the index entries of one name in steps, none of which passes a long run of deleted keys.
- * The store does not tell where it has given up, so the next step tries a shorter range of offsets.
+ * Reads the index entries of one name, such as a tag, in offset order and in steps of bounded cost.
+ *
+ * <p>After a large deletion, an index may contain a long run of deleted keys, which RocksDB has to
+ * skip one by one until they are compacted. To avoid blocking a reader thread, a step gives up
+ * after {@link #MAX_SKIPPED} deleted keys in a row. RocksDB does not report the key at which it has
+ * given up, so the next step retries with a shorter range of offsets. The caller limits the number
+ * of steps, and can continue from {@link #position()} later.
  */
 final class IndexScan {
-  /** RocksDB passes them in about a millisecond. */
+  /**
+   * The number of consecutive deleted keys after which a step gives up. RocksDB skips this many
+   * keys in about a millisecond.
+   */
   static final int MAX_SKIPPED = 4096;
 
   private final ReadHandle handle;
@@ -16,7 +24,10 @@ final class IndexScan {
   private final String name;
   private long position;
 
-  /** How many offsets the next step tries: a quarter after a failure, double after a success. */
+  /**
+   * The number of offsets that the next step tries to cover. It shrinks to a quarter after a step
+   * has given up, and doubles after a step has succeeded.
+   */
   private long stride = Long.MAX_VALUE;
 
   private boolean isStopped;
@@ -28,12 +39,19 @@ final class IndexScan {
     this.position = after;
   }
 
-  /** The entries up to this offset have been visited. It moves within 33 steps. */
+  /**
+   * Returns the offset up to which all entries have been visited. The position advances at least
+   * once in 33 steps, because by then the range of a step has shrunk to a single offset.
+   */
   long position() {
     return position;
   }
 
-  /** Returns whether the scan has reached the offset {@code to}, or the visitor has stopped it. */
+  /**
+   * Performs one step toward the offset {@code to}, and passes the entries found to the visitor.
+   * Returns true if the scan is finished, because it has reached {@code to} or the visitor has
+   * returned false.
+   */
   boolean step(long to, BiPredicate<byte[], byte[]> visitor) {
     if (position < to) {
       stride = Math.min(stride, to - position);
@@ -42,7 +60,7 @@ final class IndexScan {
           handle.tryScan(
               Keys.indexEntry(index, name, position + 1),
               Keys.indexEntry(index, name, last + 1),
-              // The range can't shrink further, so this step must not give up.
+              // A range of a single offset cannot shrink further, so such a step must not give up.
               stride == 1 ? Integer.MAX_VALUE : MAX_SKIPPED,
               (key, value) -> {
                 position = Keys.numberOf(key);

@@ -15,43 +15,50 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /**
- * The keys of a group. Numbers are big-endian, so that they sort by value. A name that is followed
- * by a number is preceded by its length.
+ * Builds and parses the keys under which an event group stores its data. An instance builds the
+ * keys of one persistence id, and the static members cover the other keys.
+ *
+ * <p>The first byte of a key identifies its kind. Numbers are big-endian, so that they sort by
+ * value, and {@code ~} marks a number whose bits are inverted, so that the highest number comes
+ * first. A name that is followed by a number is preceded by its length. In the table, "id" is a
+ * persistence id, and to "sweep" is to remove the keys of deleted data in the background. Keys that
+ * record a fact about other data are called <em>marks</em>.
  *
  * <pre>
- * h slice id              the {@link EntityHead}
+ * h slice id              the head record: see {@link EntityHead}
  * e slice id sequenceNr   an event
  * s slice id ~sequenceNr  a snapshot; the newest comes first
  * d slice id              the durable state
- * p slice blob index      a piece of a {@link Blob}
- * g slice id              the id has deleted keys that are still to be swept
- * k slice id              the id has deleted events with keys: see {@link HeldEvents}
+ * p slice blob index      a piece of a large payload: see {@link Blob}
+ * g slice id              sweep mark: the id has deleted keys that must still be swept
+ * k slice id              hold mark: deleted events still have keys: see {@link HeldEvents}
  * j slice name            the header of a projection
- * w slice name ...        its other keys: see {@code ProjectionKeys}
+ * w slice name ...        the other keys of a projection: see {@code ProjectionKeys}
  * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
- * X topic offset slice    the same, in the order in which a projection looks for it
+ * X topic offset slice    the same mark, in the order in which projections look it up
  * q slice id sequenceNr   a removed entity still has event keys: see {@link EntityRemoval}
- * Q topic removal slice   the offset of the last swept event of that entity
- * a slice age             never stored: see {@link EarlierDeletion}
- * i slice                 the last offset of an imported export: see {@link HistoryImport}
- * i slice set offset      a gap of that export, which ends at the offset
+ * Q topic removal slice   the last swept event of a removed entity: see {@link RemovalMarks}
+ * a slice age             only ever deleted, never stored: see {@link EarlierDeletion}
+ * i slice                 the last offset of an imported history: see {@link HistoryImport}
+ * i slice set offset      a gap in the imported history, which ends at the offset
  * y slice id              a payload of the id was replaced: see {@link ReplacementRules}
- * o slice checksum        the last repair of an id: see {@link RepairFence}
- * z slice offset          the offsets of events that were put back: see {@link Undeletion}
- * index name offset       persistence id and sequence number: see {@link FeedIndex}
- * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
- * r slice offset          an offset that was refused
+ * o slice checksum        the offset of an id's last repair: see {@link RepairFence}
+ * z slice offset          the offsets of a restored entity's events: see {@link Undeletion}
+ * index name offset       an index entry for an event or a state: see {@link FeedIndex}
+ * l ~offset slice         a gap after the offset, from that slice on: see {@link OffsetGaps}
+ * r slice offset          an offset that was rejected as the start of a query
  * t                       the open {@link TimeMark}
- * t offset                a closed one
- * c                       the ceiling: no writer has promised a watermark above it and n
- * f                       the {@link FencedNodes}
- * m group key             a key of a group before the last regrouping: see {@link RegroupedGroupSetup}
+ * t offset                a closed time mark that starts at the offset
+ * c                       the ceiling for watermarks: see {@link WriterHandover}
+ * f                       the evicted nodes whose requests are rejected: see {@link FencedNodes}
+ * m group key             a key of a group before regrouping: see {@link RegroupedGroupSetup}
  * n                       the last offset that the group has assigned
- * u slice id              the id has an unfinished change: see {@link StagedKeys}
+ * u slice id              staging mark: the id has an unfinished write: see {@link StagedKeys}
  * v                       the newest format version in which keys and values were written
  * </pre>
  *
- * <p>{@link Regrouping} must know each kind of key.
+ * <p>Every new kind of key must also be added to {@link Regrouping}, which distributes the keys
+ * when the number of groups changes.
  */
 public final class Keys {
   static final int MAX_NAME_BYTES = SizeLimit.MAX_NAME_BYTES;
@@ -76,7 +83,7 @@ public final class Keys {
   private final int slice;
   private final byte[] id;
 
-  /** The keys of one persistence id. */
+  /** Creates a builder for the keys of one persistence id. */
   public Keys(String persistenceId) {
     this.slice = Slices.sliceOf(persistenceId);
     this.id = name(persistenceId);
@@ -102,7 +109,7 @@ public final class Keys {
     return numbered('q', tombstone);
   }
 
-  /** The persistence id in a key of {@link #removal}. */
+  /** Returns the persistence id in a key that was created by {@link #removal}. */
   static String idOfRemoval(byte[] key) {
     var start = ID_START + Short.BYTES;
     return new String(key, start, key.length - start - Long.BYTES, UTF_8);
@@ -112,7 +119,11 @@ public final class Keys {
     return key('y', slice, id);
   }
 
-  /** Has only a checksum of the id, since a reset must also erase the id. */
+  /**
+   * Returns the key of the id's {@link RepairFence}. The key contains only a checksum of the id,
+   * because it remains after a reset of the entity, and a reset must not leave the id itself on
+   * disk.
+   */
   byte[] repairMark() {
     var checksum = new CRC32C();
     checksum.update(id);
@@ -135,7 +146,10 @@ public final class Keys {
     return numbered('s', ~sequenceNr);
   }
 
-  /** Whether a key has data of this id. A piece names only its slice. */
+  /**
+   * Returns true if a key may hold data of this id. The key of a payload piece contains only a
+   * slice and no id, so the result is true for all pieces in the id's slice.
+   */
   boolean mayOwn(byte[] key) {
     if (key.length <= ID_START || sliceOf(key) != slice) {
       return false;
@@ -147,13 +161,18 @@ public final class Keys {
     };
   }
 
-  /** Each key that the id {@linkplain #mayOwn may own} begins with one of these. */
+  /**
+   * Returns key prefixes that together cover every key that the id {@linkplain #mayOwn may own}.
+   * The prefixes also cover the other ids of the slice.
+   */
   List<byte[]> ownedPrefixes() {
     return "hdyesp".chars().mapToObj(kind -> key((char) kind, slice, new byte[0])).toList();
   }
 
   /**
-   * Without the length, the keys of an id could lie between those of another that is its prefix.
+   * Returns a key that consists of the kind, the slice, the length of the id, the id and a number.
+   * Without the length, the keys of an id such as {@code ab} could sort between the keys of the id
+   * {@code a}.
    */
   private byte[] numbered(char kind, long number) {
     return begin(kind, slice, Short.BYTES + id.length + Long.BYTES)
@@ -163,7 +182,10 @@ public final class Keys {
         .array();
   }
 
-  /** The common beginning of the heads in a slice whose ids begin with {@code prefix}. */
+  /**
+   * Returns the common key prefix of the head records in a slice whose persistence ids start with
+   * {@code prefix}.
+   */
   static byte[] heads(int slice, String prefix) {
     return key('h', slice, name(prefix));
   }
@@ -229,22 +251,28 @@ public final class Keys {
     return begin('r', Offsets.sliceOf(offset), Long.BYTES).putLong(offset).array();
   }
 
-  /** The persistence id in the key of a head or a mark. */
+  /**
+   * Returns the persistence id in a key that consists of a kind, a slice and an id, such as the key
+   * of a head record or a sweep mark.
+   */
   public static String idOf(byte[] key) {
     return new String(key, ID_START, key.length - ID_START, UTF_8);
   }
 
-  /** The number at the end of the key of an event or an index entry. */
+  /**
+   * Returns the number in the last 8 bytes of a key, such as the sequence number of an event or the
+   * offset of an index entry.
+   */
   static long numberOf(byte[] key) {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
 
-  /** The name in the key of an index entry. */
+  /** Returns the name, such as a tag or an entity type, in the key of an index entry. */
   static String nameOf(byte[] key) {
     return new String(key, ID_START, key.length - ID_START - Long.BYTES, UTF_8);
   }
 
-  /** The slice in a key that has one. */
+  /** Returns the slice in a key. The key must be of a kind that contains a slice. */
   public static int sliceOf(byte[] key) {
     var isByTopic = key[0] == SWEPT_EVENTS[0] || key[0] == REMOVAL_MARKS[0];
     return ByteBuffer.wrap(key).getShort(isByTopic ? key.length - Short.BYTES : 1);
@@ -254,13 +282,15 @@ public final class Keys {
     return ~numberOf(key);
   }
 
-  /** The lowest key above {@code key}. */
+  /** Returns the smallest key that is greater than {@code key}. */
   public static byte[] after(byte[] key) {
     return Arrays.copyOf(key, key.length + 1);
   }
 
   /**
-   * A key above all that continue {@code prefix} with text or a slice; neither begins with 0xff.
+   * Returns an exclusive upper bound for the keys in which {@code prefix} is followed by text or by
+   * a slice. The bound is the prefix followed by the byte 0xff, with which neither UTF-8 text nor a
+   * slice can start.
    */
   public static byte[] endOf(byte[] prefix) {
     var end = after(prefix);

@@ -4,23 +4,35 @@ import io.pekkoraft.internal.store.replica.Mutations;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The keys that one batch deletes. A record is deleted together with its index keys or pieces. */
+/**
+ * Collects the keys that one batch of writes deletes, up to a size limit. A deletion may involve
+ * more keys than fit into one Raft command, so the caller offers records until the batch is full,
+ * and leaves the rest for later batches. A record is always deleted together with its dependent
+ * keys, which are its index entries and the pieces of a large payload.
+ */
 public final class KeysToDelete {
   private static final int MAX_KEY_BYTES = 32 << 10;
 
-  /** Limits the time for which a deletion occupies a reader thread. */
+  /**
+   * The maximum total size of the values of the collected records. The caller reads these values,
+   * so this limits how long a deletion occupies a reader thread.
+   */
   private static final int MAX_VALUE_BYTES = 4 << 20;
 
   private final List<byte[]> keys = new ArrayList<>();
   private int keyBytes;
   private int valueBytes;
 
-  /** Never false again, because the sums only grow. So the accepted records have no gaps. */
+  /**
+   * True once a record has been rejected. The flag never becomes false again, because the byte
+   * counts only grow. No record is therefore accepted after a rejected record.
+   */
   private boolean hasMore;
 
   /**
-   * Adds a record, unless the batch is full. The first record is always accepted: its keys have
-   * fitted into the batch that wrote them.
+   * Adds a record and its dependent keys unless the batch is full, and returns true if the record
+   * was accepted. The first record is always accepted, because its keys fit into the batch that
+   * wrote them.
    */
   public boolean offer(byte[] key, int valueSize, List<byte[]> dependentKeys) {
     keyBytes += Mutations.OVERHEAD + key.length;
@@ -34,12 +46,18 @@ public final class KeysToDelete {
     return !hasMore;
   }
 
-  /** Leaves room for other mutations that the next record needs. */
+  /**
+   * Counts {@code bytes} toward the size limit, to leave room for other mutations that the deletion
+   * of the next record requires.
+   */
   void reserve(int bytes) {
     keyBytes += bytes;
   }
 
-  /** Whether a record was not accepted. */
+  /**
+   * Returns true if a record was rejected because the batch was full, so that another batch is
+   * needed.
+   */
   public boolean hasMore() {
     return hasMore;
   }

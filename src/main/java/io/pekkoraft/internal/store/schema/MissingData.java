@@ -2,7 +2,11 @@ package io.pekkoraft.internal.store.schema;
 
 import io.pekkoraft.RaftException.CommandRefused;
 
-/** The refusals for data that was stored and not deleted, and that a replica no longer has. */
+/**
+ * Creates the exceptions that report missing data: data that was stored and never deleted, but that
+ * the replica no longer contains. A read fails with such an exception instead of returning
+ * incomplete data, and the message tells an operator what to do.
+ */
 public final class MissingData {
   private MissingData() {}
 

@@ -10,7 +10,17 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the mutations of one request, and assigns its offsets. */
+/**
+ * Collects the mutations (puts and deletes) of one request, and assigns offsets to the request's
+ * writes. The group's writer, which is the actor that proposes writes to Raft, creates a builder
+ * for each request and passes it to the {@link RequestDecision}.
+ *
+ * <p>The mutations of one request are called a <em>change</em>. A change may be larger than a Raft
+ * command, so {@link #finish} divides it into <em>steps</em>, each of which is written atomically.
+ * The earlier steps contain only keys that readers cannot see yet (see {@link StagedKeys}), and the
+ * last step makes the whole change visible. For example, the pieces of a large snapshot are written
+ * in several steps, and the last step writes the record that refers to them.
+ */
 public final class MutationBuilder {
 
   private final long floor;
@@ -19,28 +29,51 @@ public final class MutationBuilder {
   private final int maxBytes;
   private final int format;
 
-  /** What makes the change visible, such as the head. It all goes into the last step. */
+  /**
+   * The mutations that make the change visible, such as the new head record. They are all written
+   * in the last step.
+   */
   private final Mutations.Builder atomic = Mutations.builder();
 
-  /** The floor until the first offset is taken. */
+  /**
+   * The last offset assigned to this change, or {@link #floor} if no offset has been assigned yet.
+   */
   private long lastOffset;
 
-  /** What may be written before the last step; null until there is any. */
+  /**
+   * The mutations that may be written before the last step. Null until such mutations are first
+   * needed.
+   */
   private @Nullable StagedKeys staging;
 
   private Optional<EntityHead> head = Optional.empty();
   private FollowUp followUp = FollowUp.NONE;
 
-  /** What the writer does after the commit. */
+  /**
+   * The action that the group's writer takes after the change has been committed. For {@code NONE},
+   * the writer only replies.
+   */
   public enum FollowUp {
     NONE,
-    /** Replies, and submits a {@link Sweep}. */
+    /**
+     * The writer replies, and then submits a {@link Sweep} request to do the remaining background
+     * work, such as removing the keys of deleted data.
+     */
     SWEEP,
-    /** Executes the request again instead of replying. */
+    /**
+     * The writer executes the request again instead of replying, because the request needs more
+     * than one change.
+     */
     REPEAT,
-    /** Like {@link #REPEAT}. A sweep follows the request, even if that is refused the next time. */
+    /**
+     * The writer executes the request again, as for {@link #REPEAT}, and submits a {@link Sweep}
+     * afterward, even if the repeated request is rejected.
+     */
     REPEAT_AND_SWEEP,
-    /** Of a read, which has no commit: executes it again after a {@link Sweep} of its view. */
+    /**
+     * The writer executes the request again after a {@link Sweep} of the view that the request
+     * reads. This applies only to reads, which commit nothing.
+     */
     WAIT;
 
     public boolean repeats() {
@@ -52,14 +85,17 @@ public final class MutationBuilder {
     }
   }
 
-  /** A change in the newest format. */
+  /** Creates a builder for a change that may use the newest supported format version. */
   public MutationBuilder(long floor, int slice, long now, int maxBytes) {
     this(floor, slice, now, maxBytes, FormatVersions.SUPPORTED.newest());
   }
 
   /**
-   * @param floor the change's offsets are above it
-   * @param now in milliseconds since 1970
+   * Creates a builder for one change.
+   *
+   * @param floor all offsets assigned to the change are higher than this offset
+   * @param slice the slice of the request, which becomes part of each assigned offset
+   * @param now the time of the write, in milliseconds since 1970
    * @param maxBytes the maximum size of a step
    * @param format the newest format version that may be written
    */
@@ -73,8 +109,9 @@ public final class MutationBuilder {
   }
 
   /**
-   * Ends the change. Its steps must be written in order, each atomically. Only the last step makes
-   * the change visible. A read has no steps.
+   * Completes the change and returns its steps. The steps must be written in order, each
+   * atomically, and only the last step makes the change visible. The list is empty if the request
+   * changes nothing, as for a read.
    *
    * @throws CommandRefused if the last step is too large
    */
@@ -83,7 +120,7 @@ public final class MutationBuilder {
       return List.of();
     }
     StagedKeys.requireFit(atomic.size(), maxBytes);
-    anyOffset(); // A deletion, too, has a place in the order.
+    anyOffset(); // Every change needs an offset to order it, even a pure deletion.
     return staging == null ? List.of(atomic.build()) : staging.stepsEndingWith(atomic);
   }
 
@@ -91,7 +128,10 @@ public final class MutationBuilder {
     return lastOffset;
   }
 
-  /** The new head of the request's id; empty if it has not changed. */
+  /**
+   * Returns the head record that this change writes for the request's persistence id, or empty if
+   * the change does not write the head record.
+   */
   public Optional<EntityHead> head() {
     return head;
   }
@@ -100,7 +140,10 @@ public final class MutationBuilder {
     return followUp;
   }
 
-  /** A rule that writes a newer form than the oldest supported one must ask this first. */
+  /**
+   * Returns the newest format version that this change may use. A rule must check this value before
+   * it writes data in any format that is newer than the oldest supported format.
+   */
   int format() {
     return format;
   }
@@ -109,7 +152,7 @@ public final class MutationBuilder {
     followUp = next;
   }
 
-  /** How many bytes of mutations the last step has room for. */
+  /** Returns how many more bytes of mutations fit into the last step. */
   public int room() {
     return maxBytes - atomic.size();
   }
@@ -123,7 +166,10 @@ public final class MutationBuilder {
     return lastOffset;
   }
 
-  /** An offset of this change. It takes a new one only if the change has none yet. */
+  /**
+   * Returns the last offset of this change. A new offset is assigned only if the change has no
+   * offset yet.
+   */
   long anyOffset() {
     return lastOffset == floor ? nextOffset() : lastOffset;
   }
@@ -157,8 +203,9 @@ public final class MutationBuilder {
   }
 
   /**
-   * An offset numbers the pieces. Offsets are unique, so they never replace those of the record
-   * that readers still see.
+   * Returns the stored form of a payload, and stages the payload's pieces if it is too large to be
+   * stored inline. The keys of the pieces contain a newly assigned offset. Offsets are unique, so
+   * the new pieces never overwrite the pieces of a record that readers can still see.
    */
   Blob putBlob(Keys keys, Payload payload) {
     var pieces = Blob.piecesOf(payload);

@@ -9,8 +9,11 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Finds the namespaces of a group. The heads of one namespace are adjacent in a slice, so the scan
- * skips the rest of a namespace after its first id.
+ * Lists the named namespaces that have persistence ids in a range of slices. A namespace separates
+ * the ids of one tenant from those of other tenants, and is stored as a prefix of each id.
+ *
+ * <p>Within a slice, the head records of one namespace are adjacent. The scan therefore reads only
+ * the first id of each namespace, and then seeks past the remaining ids of that namespace.
  */
 final class NamespaceScan {
   private NamespaceScan() {}

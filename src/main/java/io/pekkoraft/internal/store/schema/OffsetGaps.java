@@ -13,22 +13,34 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The offsets that the writes of a slice have never had, unless in a history that a restore or a
- * recovery has discarded. So a restore only has to copy the keys.
+ * Records the offsets that are not part of a slice's history, so that a query that tries to resume
+ * from such an offset can be rejected.
+ *
+ * <p>A restore or a loss-of-quorum recovery discards the latest writes. A query or projection may
+ * already have read those writes, and would silently continue with inconsistent state if it were
+ * allowed to resume. An offset counts as foreign to the history in two cases:
  *
  * <ul>
- *   <li>A <em>gap</em> lies between the last write of one writer and the first write of the next.
- *   <li>An offset that was refused once stays refused. The discarded history may have been ahead of
- *       all clocks, so that the group reaches its offsets only later.
+ *   <li>The offset lies in a <em>gap</em>, which is the range between the last write of one writer
+ *       and the first write of the next. (The writer is the actor that assigns a group's offsets on
+ *       its leader's node.) Every new writer records such a gap, so a restore only has to copy the
+ *       existing keys.
+ *   <li>The offset has been rejected before. The rejection is stored, because the offsets of the
+ *       discarded history may have been ahead of all clocks, so that the group's own writes reach
+ *       those offsets only later.
  * </ul>
+ *
+ * <p>For example, if a restored group ends at offset 500 and its next write gets offset 900, a
+ * query that resumes from offset 620 is rejected.
  */
 public final class OffsetGaps {
   private OffsetGaps() {}
 
   /**
-   * The offsets above {@code after}, up to {@code to}, of the slices in a range. A writer's gap
-   * names all slices, and means those of its group. So a {@link Regrouping} limits the gaps with
-   * {@link #within}.
+   * The offsets above {@code after} and up to {@code to}, for an inclusive range of slices. A gap
+   * recorded by a writer names all slices, but applies only to the slices of the writer's own
+   * group. A {@link Regrouping} therefore narrows each gap with {@link #within} before it moves the
+   * gap to another group.
    */
   record Gap(long after, long to, int firstSlice, int lastSlice) {
     Gap(long after, long to) {
@@ -51,7 +63,10 @@ public final class OffsetGaps {
               .toArray());
     }
 
-    /** The part for the slices of the group with a number. */
+    /**
+     * Returns this gap narrowed to the slices of the group with the given number, or empty if the
+     * gap includes no slice of that group.
+     */
     Optional<Gap> within(GroupLayout layout, int group) {
       var first = Math.max(firstSlice, layout.firstSliceOf(group));
       var last = Math.min(lastSlice, layout.lastSliceOf(group));
@@ -59,21 +74,30 @@ public final class OffsetGaps {
     }
   }
 
-  /** Precedes a writer's first write. If that write is lost, the next writer replaces the gap. */
+  /**
+   * Returns the mutations that record a gap, which a new writer must write before its first write.
+   * If that first write is lost, the next writer's gap starts at the same offset and overwrites
+   * this gap.
+   */
   public static Mutations step(long after, long to) {
     var step = Mutations.builder();
     new Gap(after, to).putIn(step);
     return step.build();
   }
 
-  /** Records that an offset was refused. */
+  /**
+   * Returns the mutations that record that a query was rejected for resuming from this offset, so
+   * that the offset continues to be rejected.
+   */
   public static Mutations refusal(long offset) {
     return Mutations.builder().put(Keys.refusedOffset(offset), new byte[0]).build();
   }
 
   /**
-   * Gaps are sorted with the latest first. Those of one slice don't overlap, so only the first that
-   * begins below the offset can contain it.
+   * Returns true if an offset lies in a gap of its slice, or has been rejected before.
+   *
+   * <p>The gaps are stored with the latest first, and the gaps of one slice do not overlap. Only
+   * the first gap of the slice that starts below the offset therefore has to be checked.
    */
   static boolean contain(ReadHandle handle, long offset) {
     var slice = Offsets.sliceOf(offset);
@@ -99,7 +123,12 @@ public final class OffsetGaps {
         || handle.get(Keys.refusedOffset(offset)).isPresent();
   }
 
-  /** All gaps of a slice, in a store whose last write has the offset {@code end}. */
+  /**
+   * Returns all gaps of a slice, including those of an imported history.
+   *
+   * @param end the offset of the last write in the whole event store. The range between this
+   *     group's last write and {@code end} is also returned as a gap
+   */
   static List<OffsetRange> of(ReadHandle handle, int slice, long end) {
     var importedTo = HistoryImport.lastOffset(handle, slice);
     var start = Offsets.reservedAfter(importedTo);

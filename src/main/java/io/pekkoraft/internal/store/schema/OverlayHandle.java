@@ -8,11 +8,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
-/** Shows stored data with changes that exist only in memory. Not thread-safe. */
+/**
+ * A {@link ReadHandle} that shows the data of another handle as if some additional changes had been
+ * applied. The changes are kept in memory and are never stored. For example, an export uses this
+ * class to read a view as it will be once an unfinished large change has been applied. Not
+ * thread-safe.
+ */
 public final class OverlayHandle implements ReadHandle {
   private final ReadHandle stored;
 
-  /** An empty value hides its key. */
+  /**
+   * The changed keys and their new values. An empty {@code Optional} means that the key is deleted.
+   */
   private final NavigableMap<byte[], Optional<byte[]>> changes =
       new TreeMap<>(Arrays::compareUnsigned);
 
@@ -51,7 +58,10 @@ public final class OverlayHandle implements ReadHandle {
     merge.visitChangesTo(from);
   }
 
-  /** Passes the changes to a visitor in their place among the stored keys. */
+  /**
+   * Merges the in-memory changes into a scan of the stored keys, so that the visitor receives all
+   * keys in scan order.
+   */
   private final class Merge {
     private final NavigableMap<byte[], Optional<byte[]>> rest;
     private final BiPredicate<byte[], byte[]> visitor;

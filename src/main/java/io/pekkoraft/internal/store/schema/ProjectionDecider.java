@@ -5,19 +5,28 @@ import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 
 /**
- * The rules for the stored state of projections, as far as the store needs them. Projections keep
- * their offsets and rows in the event groups, but they are a layer above the store. The code that
- * starts the writers therefore passes in this interface.
+ * The interface through which the event store calls the rules for the stored state of projections.
  *
- * <p>The methods run on the reader threads, and must be deterministic functions of their arguments.
+ * <p>Projections keep their offsets and rows in the event groups, but they are a layer above the
+ * store, so the store must not depend on their classes. The code that starts the groups' writers
+ * therefore passes in an implementation of this interface.
+ *
+ * <p>The methods run on the store's reader threads, and must be deterministic functions of their
+ * arguments.
  */
 public interface ProjectionDecider {
-  /** Reads what a request needs, and returns its result or change: see {@link RequestRules}. */
+  /**
+   * Reads the data that a request needs, and returns the decision that produces the request's
+   * result and mutations. See {@link RequestRules} for the two phases of a request.
+   */
   RequestDecision<?> decide(ProjectionRequest<?> request, ReadHandle handle);
 
   /** Decides the next batch of the background work of a projection, such as deleting old rows. */
   RequestDecision<?> sweep(String projection, ReadHandle handle);
 
-  /** Returns the events that the projections stored in this group have yet to process. */
+  /**
+   * Returns how far the projections stored in this group have processed their sources, which
+   * determines the deleted events that must be retained for them.
+   */
   DeletionHolds holds(ReadHandle handle);
 }

@@ -15,11 +15,15 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Prepares a new group of a {@link Regrouping} for its first write. Some keys describe a whole
- * group instead of a persistence id: its last offset, its unused offsets, its time marks and the
- * nodes that it refuses. If two old groups merge, these keys would overwrite each other. So they
- * are set aside for each old group, and this class combines them. Readers and nodes are then
- * accepted or refused as in the old groups.
+ * Prepares a new event group for its first write after a {@link Regrouping}, which redistributes
+ * the keys of a store over a different number of groups.
+ *
+ * <p>Some keys describe a whole group rather than a persistence id, such as the group's last
+ * offset, its {@link OffsetGaps}, its {@link TimeMark}s and its {@link FencedNodes}. If a new group
+ * receives data from two old groups, these keys would overwrite each other. They are therefore
+ * <em>set aside</em>, which means that they are stored under a prefix that contains the number of
+ * the old group. This class then merges them, so that the new group accepts and rejects the same
+ * query offsets and nodes as the old groups did.
  */
 final class RegroupedGroupSetup {
 
@@ -27,7 +31,7 @@ final class RegroupedGroupSetup {
 
   private final Map<Integer, Source> sources = new TreeMap<>();
 
-  /** The keys without a slice of one old group. */
+  /** The decoded group-wide keys of one old group. */
   private static final class Source {
     final List<Gap> gaps = new ArrayList<>();
     final List<TimeMark> marks = new ArrayList<>();
@@ -48,7 +52,10 @@ final class RegroupedGroupSetup {
       }
     }
 
-    /** The new group ends at {@code end}, which adds a gap after the end of this one. */
+    /**
+     * Returns the gaps of this old group for a new group whose last offset is {@code end}. If the
+     * old group's last offset is lower, the range from there to {@code end} is an additional gap.
+     */
     Stream<Gap> gapsUpTo(long end) {
       return Stream.concat(
           gaps.stream().filter(gap -> gap.after() < lastOffset),
@@ -58,7 +65,10 @@ final class RegroupedGroupSetup {
 
   private RegroupedGroupSetup() {}
 
-  /** The key under which a new group keeps a key without a slice. */
+  /**
+   * Returns the key under which a new group stores a group-wide key of the old group with the
+   * number {@code source}.
+   */
   static byte[] setAside(int source, byte[] key) {
     return ByteBuffer.allocate(ORIGINAL_START + key.length)
         .put(Keys.SET_ASIDE)
@@ -67,7 +77,10 @@ final class RegroupedGroupSetup {
         .array();
   }
 
-  /** Such a key of an old group is left from an earlier regrouping, and is dropped. */
+  /**
+   * Returns true if a key was created by {@link #setAside}. In an old group, such a key is left
+   * over from an earlier regrouping, and is not copied.
+   */
   static boolean isSetAside(byte[] key) {
     return key[0] == Keys.SET_ASIDE[0];
   }
@@ -86,7 +99,10 @@ final class RegroupedGroupSetup {
     return read;
   }
 
-  /** Combines the keys that are set aside into those of the new group with a number. */
+  /**
+   * Returns the mutations that merge the keys that were set aside into the group-wide keys of the
+   * new group with the given number.
+   */
   Mutations merge(Regrouping regrouping, int group) {
     if (sources.isEmpty()) {
       return Mutations.NONE;
@@ -95,7 +111,8 @@ final class RegroupedGroupSetup {
     var changes = Mutations.builder();
     var fenced = FencedNodes.NONE;
     for (var old : regrouping.sourcesOf(group)) {
-      var source = sources.getOrDefault(old, new Source()); // It may never have had a write.
+      // An old group that was never written to has no keys.
+      var source = sources.getOrDefault(old, new Source());
       source
           .gapsUpTo(end)
           .flatMap(gap -> gap.within(regrouping.from(), old).stream())
@@ -113,7 +130,11 @@ final class RegroupedGroupSetup {
     return changes.build();
   }
 
-  /** The highest offset that any of the old groups can have assigned by a time. */
+  /**
+   * Returns an upper bound for the offsets that any of the old groups can have assigned by the
+   * given time, in microseconds since 1970. As in {@link TimeMark#boundAt}, the caller must also
+   * take the time itself into account as a bound.
+   */
   long offsetBound(long nowMicros) {
     var bound = 0L;
     for (var source : sources.values()) {

@@ -12,34 +12,42 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Rewrites the keys of a store for another number of groups, as {@code backup restore --groups}
- * does. Each key goes to the new group of its slice, and offsets stay as they are, so queries and
- * projections continue.
+ * Redistributes the keys of an event store over a different number of event groups, as {@code
+ * backup restore --groups} does. Each key moves to the new group that owns the key's slice. Offsets
+ * do not change, so queries and projections can continue where they were.
  *
- * <p>A few keys describe a whole group, such as its last offset. They are set aside in each new
- * group that shares a slice with their old one, and {@link #finish} merges them. They stay there,
- * so all progress is in the new groups, and any step can be repeated after a crash.
+ * <p>A few keys describe a whole group, such as its last offset. These keys are <em>set aside</em>:
+ * they are copied, under a special prefix, to each new group that shares a slice with their old
+ * group, and {@link #finish} merges them (see {@link RegroupedGroupSetup}). The copies are not
+ * deleted afterward. All progress is therefore stored in the new groups, and any step can be
+ * repeated after a crash.
  *
- * <p>For example, from two groups to three, the new group 1 has the slices 342 to 682. It gets
- * their keys from both old groups, and ends at the higher of their last offsets.
+ * <p>For example, when two groups become three, the new group 1 owns the slices 342 to 682. It
+ * receives the keys of these slices from both old groups, and its last offset is the higher of the
+ * old groups' last offsets.
+ *
+ * @param from the old assignment of slices to groups
+ * @param to the new assignment of slices to groups
  */
 public record Regrouping(GroupLayout from, GroupLayout to) {
 
-  /** The old groups from which a new group gets keys. */
+  /** Returns the numbers of the old groups from which a new group receives keys. */
   public List<Integer> sourcesOf(int group) {
     return from.overlapping(to, group);
   }
 
-  /** The new groups that get keys from an old group. */
+  /** Returns the numbers of the new groups that receive keys from an old group. */
   public List<Integer> targetsOf(int source) {
     return to.overlapping(from, source);
   }
 
   /**
-   * Divides the changes of an old group. Apply them in their order; the order between old groups
-   * does not matter.
+   * Divides changes of the old group {@code source} among the new groups. The changes of one old
+   * group must be applied in their original order, but the order between different old groups does
+   * not matter.
    *
-   * @return by the numbers of all its {@linkplain #targetsOf targets}
+   * @return the changes for each of the old group's {@linkplain #targetsOf targets}, by the number
+   *     of the new group
    */
   public Map<Integer, Mutations> divide(Mutations changes, int source) {
     var setAside = Mutations.builder();
@@ -50,9 +58,12 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
   }
 
   /**
-   * Like {@link #divide}, but sorted keys stay sorted, as a table needs them.
+   * Works like {@link #divide}, but returns the changes to group-wide keys separately. If the input
+   * is sorted by key, each part therefore remains sorted, as is required to build an SST file from
+   * it.
    *
-   * @param setAside gets the changes that all targets need besides
+   * @param setAside receives the changes to group-wide keys, which the caller must apply to every
+   *     target in addition to the target's part
    */
   public Map<Integer, Mutations> divideData(
       Mutations changes, int source, Mutations.Builder setAside) {
@@ -73,7 +84,9 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
             partsWith(key, parts).forEach(part -> part.delete(key));
           }
         });
-    // The erasure of a new group counts from this time, which is not after any of the deletions.
+    // Copy the first write marker, which records the time of a write, into each non-empty part. A
+    // new group counts the deadline for erasing deleted data from this time, which is not later
+    // than any of the deletions.
     var writeMarker = changes.writeMarkers().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
     parts.forEach(
@@ -84,14 +97,19 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     return divided;
   }
 
-  /** The changes that make a new group ready to serve, once it has all keys. */
+  /**
+   * Returns the changes that make a new group ready to serve requests. Call this method after the
+   * group has received all keys from the old groups.
+   */
   public Mutations finish(ReadHandle handle, int group) {
     return RegroupedGroupSetup.read(handle).merge(this, group);
   }
 
   /**
-   * The highest offset that the old groups of a new group can have assigned by a time. Unlike the
-   * new group's own keys, this is known before {@link #finish}.
+   * Returns an upper bound for the offsets that the old groups of a new group can have assigned by
+   * the given time (see {@link RegroupedGroupSetup#offsetBound}). The bound is computed from the
+   * keys that were set aside, so it is available before {@link #finish} has written the new group's
+   * own group-wide keys.
    */
   public static long offsetBound(ReadHandle handle, long nowMicros) {
     return RegroupedGroupSetup.read(handle).offsetBound(nowMicros);
@@ -101,13 +119,18 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     return isIndexEntry(key) ? Slices.sliceOf(new RecordInput(value).text()) : Keys.sliceOf(key);
   }
 
-  /** The parts that may have a key whose value is not known. */
+  /**
+   * Returns the parts of the new groups that may contain a key. This method is for deletions, where
+   * the key's value is not available to determine the slice.
+   */
   private Collection<Mutations.Builder> partsWith(
       byte[] key, Map<Integer, Mutations.Builder> parts) {
     if (!isIndexEntry(key)) {
       return List.of(partOf(Keys.sliceOf(key), parts));
     }
-    // An imported offset has no slice, but is unique in its index.
+    // Take the slice from the entry's offset. An imported offset contains no slice, so the entry is
+    // then deleted in all target groups, which is safe because the offset is unique within its
+    // index.
     var offset = Keys.numberOf(key);
     return Offsets.isImported(offset)
         ? parts.values()
@@ -130,7 +153,10 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     };
   }
 
-  /** Refuses an unknown kind, whose keys a regrouping would put into a wrong group. */
+  /**
+   * Returns true for the key of an index entry, and false for a key that contains a slice. Throws
+   * for an unknown kind of key, because a regrouping might put such keys into the wrong group.
+   */
   private static boolean isIndexEntry(byte[] key) {
     return switch (key[0]) {
       case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r', 'j', 'w', 'x', 'y', 'z', 'i', 'o' -> false;

@@ -18,26 +18,35 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Remembers the last swept event of each {@link EntityRemoval}, for each topic. A projection has a
- * gap if it has started before the removal, and is behind that event.
+ * Writes and reads <em>removal marks</em>, which let a projection detect that it has missed events
+ * of a removed entity (a <em>gap</em>). For each {@link EntityRemoval} and each {@link FeedTopic},
+ * a mark records the offset of the last event whose keys have been removed by a sweep. A projection
+ * has a gap if it started before the removal and has not processed that event. A projection that
+ * started after the removal ignores the entity.
  *
  * <p>Unlike {@link DeletionMarks}, these marks are not merged within a slice. A merged mark could
- * pair the late event of an old removal with the offset of a new removal, and so report a gap that
- * no projection has. The marks are ordered by the offset of the removal, which is above those of
- * its events. So a new projection passes none of the earlier ones.
+ * combine a late event of an old removal with the offset of a new removal, and so report a gap that
+ * no projection has. The marks are ordered by the offset of the removal, which is higher than the
+ * offsets of its events, so a new projection does not have to read the marks of earlier removals.
  *
- * <p>An older projection would have to read the mark of each removal since its offset, for each
- * page and each status. So a removal also raises a merged {@link DeletionMarks deletion mark} under
- * a {@linkplain #summaryOf summary topic}. If no summary is above the projection's offset, it has
- * processed the events of all removed entities.
+ * <p>An older projection would still have to read the mark of every removal after its offset, for
+ * each page that it fetches and for each status request. To avoid this, a removal also raises an
+ * ordinary, merged {@link DeletionMarks deletion mark} under a {@linkplain #summaryOf summary
+ * topic}. If no summary mark is above the projection's offset, the projection has processed all
+ * swept events of removed entities, and the individual marks are not read.
  */
 final class RemovalMarks {
-  /** Bounds the marks and the events that {@link #findShared} reads. */
+  /**
+   * The maximum total number of marks and events that {@link #findShared} reads before it gives up.
+   */
   private static final int MAX_READS = 4096;
 
   private RemovalMarks() {}
 
-  /** The topic whose deletion marks have the last removed event of a topic in each slice. */
+  /**
+   * Returns the hash of the summary topic for a topic. In each slice, the deletion mark of the
+   * summary topic records the highest offset among the topic's swept events of removed entities.
+   */
   static int summaryOf(int topic) {
     return ~topic;
   }
@@ -46,7 +55,10 @@ final class RemovalMarks {
     return topics.stream().map(RemovalMarks::summaryOf).toList();
   }
 
-  /** A later batch of the same sweep overwrites the mark, because it has later events. */
+  /**
+   * Adds the mutation that stores a removal mark. A later batch of the same sweep may overwrite the
+   * mark, which is correct because that batch removes later events.
+   */
   static void put(DeletionMark mark, Mutations.Builder changes) {
     changes.put(
         Keys.removalMark(mark.topic(), mark.removedAt(), mark.slice()),
@@ -60,7 +72,8 @@ final class RemovalMarks {
   }
 
   /**
-   * Visits the marks of a topic whose removals follow an offset, while the visitor returns true.
+   * Visits the marks of a topic for the removals whose offsets are above {@code after}, in
+   * ascending order, for as long as the visitor returns true.
    */
   static void scan(int topic, long after, ReadHandle handle, Predicate<DeletionMark> visitor) {
     if (after < Long.MAX_VALUE) {
@@ -71,7 +84,12 @@ final class RemovalMarks {
     }
   }
 
-  /** Answers {@link FindSharedRemoval}. If that would need too many reads, the answer is true. */
+  /**
+   * Answers a {@link FindSharedRemoval} request: returns true if an entity that was removed within
+   * the requested range of offsets had events with the requested tag and also events with one of
+   * the other tags. The result is also true if the search would need more than {@link #MAX_READS}
+   * reads.
+   */
   static boolean findShared(FindSharedRemoval request, ReadHandle handle) {
     var search = new SharedRemovalSearch(request, handle);
     handle.scan(Keys.REMOVALS, Keys.endOf(Keys.REMOVALS), search::addUnswept);
@@ -85,7 +103,10 @@ final class RemovalMarks {
     final FindSharedRemoval request;
     final ReadHandle handle;
 
-    /** The known topics of each removal in the requested range, by the offset of the removal. */
+    /**
+     * The topic hashes found so far for each removal in the requested range, by the offset of the
+     * removal.
+     */
     final Map<Long, Set<Integer>> topics = new TreeMap<>();
 
     int reads;

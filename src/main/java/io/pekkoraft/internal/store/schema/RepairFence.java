@@ -7,9 +7,17 @@ import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 
 /**
- * Refuses snapshots, deletions and replacements whose sender has read the entity before its last
- * repair or reset. The offset of that repair has a key of its own, because a reset removes the
- * head.
+ * Rejects changes whose sender read the entity before the entity's last repair or reset. The check
+ * applies to saving snapshots, deleting data and replacing events.
+ *
+ * <p>For example, an operator replaces a faulty event while the entity's actor is running. The
+ * actor's state still reflects the old event, so a snapshot of that state would undo the repair. To
+ * prevent this, a repair <em>raises the fence</em> by storing its own offset. Each affected request
+ * carries the repair offset that its sender has read, and is rejected if the stored offset is
+ * higher.
+ *
+ * <p>The offset is stored under a separate key rather than in the {@link EntityHead}, because a
+ * reset can delete the head record.
  */
 final class RepairFence {
   private RepairFence() {}

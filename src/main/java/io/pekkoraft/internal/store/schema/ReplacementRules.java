@@ -10,8 +10,13 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 import org.apache.pekko.Done;
 
 /**
- * Replaces the payload of one event. Snapshots that include the event may need several batches, so
- * they go first: no recovery then meets the new event together with a snapshot of the old one.
+ * The rules for replacing the payload of one stored event, which an operator does to repair an
+ * entity. The event keeps its sequence number and its offset.
+ *
+ * <p>If the request asks for it, the snapshots that include the event are deleted as well. That may
+ * need several batches, so the snapshots are deleted first, and the event is replaced last. A
+ * recovery therefore never sees the new event together with a snapshot that was computed from the
+ * old event.
  */
 final class ReplacementRules {
   private ReplacementRules() {}
@@ -22,7 +27,8 @@ final class ReplacementRules {
         EventRules.find(keys, request.sequenceNr(), head, handle)
             .orElseThrow(() -> conflict(request, "it does not exist"));
     var payload = old.load(handle).payload();
-    if (payload.equals(request.payload())) { // The reply to an earlier attempt was lost.
+    // The event already has the new payload, as after an earlier attempt whose reply was lost.
+    if (payload.equals(request.payload())) {
       return change -> Done.done();
     }
     if (!payload.sha256().equals(request.expectedSha256())) {
@@ -60,7 +66,9 @@ final class ReplacementRules {
   private static void replace(
       Keys keys, EventRules.Stored old, Payload payload, MutationBuilder change) {
     var key = keys.event(old.event().sequenceNr());
-    change.delete(key); // Only a deletion leads to an erasure.
+    // Delete the key before overwriting it, because only a deletion causes the old bytes to be
+    // erased from disk.
+    change.delete(key);
     old.blob().ifPresent(blob -> blob.pieceKeys().forEach(change::delete));
     var event = old.event().withPayload(payload);
     change.put(
@@ -72,8 +80,9 @@ final class ReplacementRules {
   }
 
   /**
-   * The offset of the id's last replacement, or 0. It outlasts the entity and a reset of its
-   * numbers, because the archive does too.
+   * Returns the offset of the last write that replaced a payload of the id, or 0 if there was no
+   * such write. This offset is kept even after the entity has been deleted or its numbers have been
+   * reset, because the backup archive may still contain the old payload.
    */
   static long lastOffset(Keys keys, ReadHandle handle) {
     return handle.get(keys.replacementMark()).map(it -> new RecordInput(it).number()).orElse(0L);

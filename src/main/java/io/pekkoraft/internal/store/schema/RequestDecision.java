@@ -1,12 +1,19 @@
 package io.pekkoraft.internal.store.schema;
 
-/** What a request does, once everything that it needs has been read. */
+/**
+ * The second phase of a request to the event store. {@link RequestRules} creates the decision on a
+ * reader thread, after reading all stored data that the request needs. The group's writer then
+ * applies the decision, which assigns offsets and produces the mutations without reading from disk.
+ *
+ * @param <R> the type of the request's result
+ */
 @FunctionalInterface
 public interface RequestDecision<R> {
   /**
-   * Adds the request's mutations to {@code change}, and returns its result.
+   * Adds the request's mutations to {@code change}, and returns the request's result.
    *
-   * @throws RuntimeException to refuse the request; the change is then discarded
+   * @throws RuntimeException to reject the request, in which case the caller discards {@code
+   *     change}
    */
   R applyTo(MutationBuilder change);
 }

@@ -28,11 +28,19 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 
 /**
- * Decides the requests. The caller ensures that no other request of the same id is under way.
+ * The entry point to the rules that determine the result of each request to an event group, and the
+ * mutations that the request causes. The caller must ensure that no other request for the same
+ * persistence id is in progress.
  *
- * <p>A rule has two halves. The first reads the store, on a reader thread, and returns a {@link
- * RequestDecision}. The second, that decision, runs in the writer: only there are offsets assigned
- * in the order of the commits. It reads nothing, so the writer never waits for the disk.
+ * <p>A request is processed in two phases, so that the group's <em>writer</em> (the actor that
+ * proposes all writes to Raft) never waits for the disk. The first phase runs on a reader thread.
+ * It reads the stored data and returns a {@link RequestDecision}. The second phase applies that
+ * decision in the writer, because only the writer can assign offsets in commit order. The second
+ * phase reads nothing.
+ *
+ * <p>For example, the first phase of saving a durable state reads the old state and checks its
+ * revision. The second phase assigns an offset, and produces the puts and deletes for the state and
+ * its index entries.
  */
 public final class RequestRules {
   private static final int MAX_BYTES_PER_READ = 1 << 20;
@@ -40,8 +48,9 @@ public final class RequestRules {
   private RequestRules() {}
 
   /**
-   * Decides a request that needs nothing but the head; empty for the others. The writer calls it on
-   * its own thread, so a large append, which takes long to measure, is not among them.
+   * Decides a request that needs no stored data other than the id's head record, and returns empty
+   * for any other request. The writer calls this method on its own thread. Large appends are
+   * therefore excluded, because measuring their size takes a long time.
    */
   public static Optional<RequestDecision<?>> decideFromHead(IdRequest<?> request, EntityHead head) {
     if (request instanceof Append append
@@ -55,19 +64,23 @@ public final class RequestRules {
   }
 
   /**
-   * A decision that no longer needs the read handle.
+   * The outcome of the first phase of a request. The decision no longer uses the read handle, so
+   * the handle may be closed.
    *
-   * @param head the stored head of the request's id, if it was read
+   * @param head the stored head record of the request's persistence id, if the record was read
    */
   public record Decided(RequestDecision<?> decision, Optional<EntityHead> head) {}
 
   /**
-   * Decides the first requests, at least one. It stops early when it has read much, so that it
-   * holds little memory, and its thread only briefly.
+   * Decides requests from the start of the list, and returns their decisions in the same order. At
+   * least one request is decided. The method stops early once it has read about 1 MiB, which limits
+   * both the memory that it holds and the time for which it occupies its thread.
    *
-   * @param isOnlyGroup whether the read handle has all projections, so that a deletion can sweep at
-   *     once what they have processed
-   * @param reservations the {@link ReadHandle#reserve} of each request
+   * @param isOnlyGroup true if the event store has only this group. The read handle then contains
+   *     all projections, so a deletion can immediately remove the events that the projections have
+   *     processed
+   * @param reservations returns, for the index of a request, the callback that implements {@link
+   *     ReadHandle#reserve} for that request
    */
   public static List<Decided> decideSome(
       List<? extends EventRequest<?>> requests,
@@ -84,12 +97,18 @@ public final class RequestRules {
     return decided;
   }
 
-  /** Returns a handle that calls {@code reservation} as its {@link ReadHandle#reserve}. */
+  /**
+   * Returns a wrapper of {@code handle} whose {@link ReadHandle#reserve} method calls {@code
+   * reservation}.
+   */
   static ReadHandle reserving(ReadHandle handle, LongConsumer reservation) {
     return new MeteredHandle(handle, reservation);
   }
 
-  /** Counts the bytes that are read. */
+  /**
+   * A wrapper of a read handle that counts the bytes read, and passes memory reservations to a
+   * callback.
+   */
   private static final class MeteredHandle implements ReadHandle {
     private final ReadHandle handle;
     private final LongConsumer reservation;
@@ -145,7 +164,8 @@ public final class RequestRules {
     public boolean tryScan(
         byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
       var isComplete = handle.tryScan(from, to, maxSkipped, metered(visitor));
-      // Passing deleted keys returns no bytes, but takes time.
+      // If the scan has given up, add an estimate for the deleted keys that it has skipped, because
+      // skipping them returns no bytes but takes time.
       bytes += isComplete ? 0 : (long) maxSkipped * from.length;
       return isComplete;
     }
@@ -158,7 +178,11 @@ public final class RequestRules {
     }
   }
 
-  /** Reads what the request needs. The decision of a refused request throws the reason. */
+  /**
+   * Runs the first phase of a request, which reads the data that the request needs. If the request
+   * is rejected, the returned decision throws the reason when it is applied. A disk failure is
+   * thrown directly, as a {@link StoreException}.
+   */
   public static Decided decide(
       EventRequest<?> request,
       ReadHandle handle,
@@ -171,9 +195,12 @@ public final class RequestRules {
     } catch (SequenceConflict | CommandRefused | Overloaded refusal) {
       return withoutHead(refusal(refusal));
     } catch (StoreException diskFailure) {
-      // It says nothing about the request, which another attempt or leader may serve.
+      // Do not turn a disk failure into a rejection, because a retry or another leader may still be
+      // able to serve the request.
       throw diskFailure;
-    } catch (RuntimeException e) { // An unreadable record must not fail the requests of other ids.
+      // Fail only this request, because an unreadable record must not fail the requests of other
+      // ids.
+    } catch (RuntimeException e) {
       return withoutHead(
           refusal(new CommandFailed("The event store can't read a record: " + e, e)));
     }
@@ -185,7 +212,10 @@ public final class RequestRules {
     };
   }
 
-  /** Passes a request to the rules of its family. */
+  /**
+   * Dispatches a request to the rules for its family: entity requests, projection requests or reads
+   * of the whole group.
+   */
   private record Families(ReadHandle handle, ProjectionDecider projections, boolean isOnlyGroup)
       implements RequestHandler<Decided> {
     @Override
@@ -196,7 +226,8 @@ public final class RequestRules {
         if (request instanceof Sweep) {
           return withoutHead(projections.sweep(projection.get(), handle));
         }
-        // A deletion would remove the sweep mark, and cleared rows would stay for good.
+        // Reject all other entity requests for a projection's id. A deletion would remove the mark
+        // for the projection's pending sweep, so the keys of cleared rows would never be removed.
         throw new SequenceConflict(id + " is a projection, not an entity.");
       }
       var head = EntityHead.require(handle, id);
@@ -230,7 +261,7 @@ public final class RequestRules {
     return new Decided(decision, Optional.empty());
   }
 
-  /** A decision that changes nothing, and returns {@code result}. */
+  /** Returns a decision that changes nothing and returns {@code result}. */
   public static RequestDecision<?> result(Object result) {
     return change -> result;
   }

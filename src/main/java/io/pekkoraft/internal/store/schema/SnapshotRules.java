@@ -16,7 +16,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.apache.pekko.Done;
 
-/** Saves, selects and deletes the snapshots of one persistence id. */
+/**
+ * The rules for saving, loading and deleting the snapshots of one persistence id. These are the
+ * snapshots of Pekko Persistence entities, not Raft snapshots. Each snapshot is stored under its
+ * sequence number, with the newest snapshot first in key order.
+ */
 final class SnapshotRules {
   private SnapshotRules() {}
 
@@ -41,7 +45,8 @@ final class SnapshotRules {
     SequenceConflict.requireReached(
         request.persistenceId(), head.highest(), request.requiredSequenceNr());
     var snapshot = request.snapshot();
-    // A save that was delayed must not bring the state of a deleted entity back.
+    // Reject a snapshot from before the entity's deletion, because a delayed save must not bring
+    // back the state of a deleted entity.
     if (snapshot.sequenceNr() < head.erasedAt()) {
       throw new SequenceConflict(
           "Snapshot "
@@ -57,7 +62,9 @@ final class SnapshotRules {
     var replaced = handle.get(key).map(value -> Stored.decode(key, value).blob().pieceKeys());
     return change -> {
       if (replaced.isPresent()) {
-        change.delete(key); // Only a deletion leads to an erasure.
+        // Delete the key before overwriting it, because only a deletion causes the old bytes to be
+        // erased from disk.
+        change.delete(key);
         replaced.get().forEach(change::delete);
       }
       var blob = change.putBlob(keys, snapshot.payload());
@@ -82,7 +89,8 @@ final class SnapshotRules {
       return Optional.empty();
     }
     return newest(new Keys(persistenceId), criteria, handle)
-        // Older ones are deleted, but may not be swept yet.
+        // Snapshots from before the deletion of the whole entity are deleted, but their keys may
+        // not have been removed yet.
         .filter(stored -> stored.sequenceNr() >= head.erasedAt())
         .map(
             stored ->
@@ -93,7 +101,10 @@ final class SnapshotRules {
                     stored.metadata()));
   }
 
-  /** The newest {@code max} snapshots that are not deleted. */
+  /**
+   * Returns the sequence numbers and timestamps of at most {@code max} snapshots that are not
+   * deleted, the newest first.
+   */
   static List<EntityInventory.Snapshot> list(
       Keys keys, EntityHead head, int max, ReadHandle handle) {
     var found = new ArrayList<EntityInventory.Snapshot>();
@@ -130,7 +141,11 @@ final class SnapshotRules {
     return found.stream().findFirst();
   }
 
-  /** No head hides the selected snapshots, so the reply waits until all their keys are gone. */
+  /**
+   * Decides the deletion of the selected snapshots. Unlike deleted events, these snapshots are not
+   * hidden by the id's head record. The request is therefore repeated until all their keys have
+   * been deleted, and only then is the reply sent.
+   */
   static RequestDecision<Done> delete(DeleteSnapshots request, ReadHandle handle) {
     var garbage = new KeysToDelete();
     collect(new Keys(request.persistenceId()), request.criteria(), handle, garbage);
@@ -156,7 +171,10 @@ final class SnapshotRules {
                 stored.blob().pieceKeys()));
   }
 
-  /** Visits the selected snapshots, the newest first, while the visitor returns true. */
+  /**
+   * Visits the snapshots that match the criteria, the newest first, for as long as the visitor
+   * returns true.
+   */
   private static void select(
       Keys keys, SnapshotCriteria criteria, ReadHandle handle, Predicate<Stored> visitor) {
     var min = Math.max(0, criteria.minSequenceNr());

@@ -13,10 +13,19 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The keys of a change that no reader sees before the change's last step: events above the head
- * with their index entries, and the pieces of blobs. If they need batches of their own, a mark
- * precedes them, and the last step deletes it. So the data is valid after any batch, and the next
- * writer removes what a mark still names.
+ * Lets a change be written atomically even if it is larger than one Raft command. A <em>change</em>
+ * consists of the mutations of one request, and is written in one or more <em>steps</em> (see
+ * {@link MutationBuilder}).
+ *
+ * <p>This class collects the <em>staged</em> keys, which no reader can see before the last step.
+ * These are events above the highest sequence number in the id's head record, the index entries of
+ * such events, and the pieces of {@link Blob}s. For example, a large append writes its events in
+ * several steps, and the last step makes them visible by updating the head record.
+ *
+ * <p>If a change needs several steps, the first step writes a <em>staging mark</em> for the id, and
+ * the last step deletes the mark. The group's data is therefore valid after every step. If the
+ * leader changes before the last step, the group's next writer finds the mark and deletes the
+ * leftover keys with {@link #cleanup}.
  */
 public final class StagedKeys {
   private final Keys keys;
@@ -26,10 +35,12 @@ public final class StagedKeys {
   private long bytes;
 
   /**
-   * Mutations that stay together. They may be encoded only when their batch is proposed, which
-   * spreads the work, and spares a copy of the whole change.
+   * Mutations that must be written in the same step. Their encoding can be deferred until that step
+   * is proposed, which spreads out the work and avoids holding a second copy of the whole change in
+   * memory.
    *
-   * @param encode must not throw
+   * @param maxBytes an upper bound for the size of the encoded mutations
+   * @param encode produces the mutations, and must not throw
    */
   record Part(int maxBytes, Supplier<Mutations> encode) {
     static Part of(Mutations encoded) {
@@ -69,7 +80,10 @@ public final class StagedKeys {
     }
   }
 
-  /** Stores each of these mutations as the value of one piece. */
+  /**
+   * Stages the pieces of a blob. The value of each piece is the encoded form of the corresponding
+   * element of {@code contents}.
+   */
   public void addPieces(Blob blob, List<Mutations> contents) {
     blobs.add(blob);
     var pieceKeys = blob.pieceKeys().iterator();
@@ -83,8 +97,9 @@ public final class StagedKeys {
   }
 
   /**
-   * Returns the steps of the change. The list encodes a step when it is read. A change that fits
-   * one step is atomic by itself, and needs no mark.
+   * Returns the steps of the change, which consist of the staged keys followed by the mutations in
+   * {@code last}. If there are several steps, the list encodes each step when that step is read. A
+   * change that fits into one step is atomic by itself, and needs no staging mark.
    */
   List<Mutations> stepsEndingWith(Mutations.Builder last) {
     if (bytes + last.size() <= maxStepBytes) {
@@ -94,7 +109,8 @@ public final class StagedKeys {
     var mark =
         new RecordOutput()
             .list(blobs, (out, blob) -> out.number(blob.number()).number(blob.pieces()));
-    // First, so that no key of the change can be stored without the mark that leads to it.
+    // Write the staging mark first, so that no staged key can be stored without the mark through
+    // which the cleanup finds it.
     parts.add(0, Part.of(Mutations.builder().put(keys.stagingMark(), mark.toArray()).build()));
     add(Part.of(last.delete(keys.stagingMark()).build()));
     var steps = packed();
@@ -149,9 +165,10 @@ public final class StagedKeys {
   }
 
   /**
-   * The steps that delete all unfinished changes. A mark goes last, so they may be interrupted.
-   * They must precede any append, whose head would otherwise make the leftover events and their
-   * index entries visible.
+   * Returns the steps that delete the staged keys of all unfinished changes. Each staging mark is
+   * deleted after the keys that it refers to, so the cleanup can safely be interrupted. The steps
+   * must be written before any append, because the append's new head record would otherwise make
+   * the leftover events and their index entries visible.
    */
   static List<Mutations> cleanup(ReadHandle handle) {
     var steps = new ArrayList<Mutations>();

@@ -12,17 +12,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads the pages that the reply to a watch carries. Each is read by {@link FeedScan}, like the
- * page of any fetch.
+ * Adds pages of new entries to the reply to a <em>watch</em>. A watch is the long poll with which a
+ * node waits for writes to an event group on behalf of its live queries. Each query subscribes to
+ * its feed (the entries that the query reads), and a page in the reply saves the query a separate
+ * fetch request. The pages are read by {@link FeedScan}, just as for an ordinary fetch.
  *
- * <p>All live queries of a node share the reply, so the problem of one query must not fail the
- * others, nor make the reply large. Such a page is left out. Its query then sends its own fetch,
- * which reports the error or the gap, or reads the large entry within the limits for memory.
+ * <p>All live queries of a node share the reply, so a problem of one query must neither fail the
+ * other queries nor make the reply large. A page is therefore omitted if reading it fails, if it
+ * contains a very large entry, or if it reports a gap (events that were removed before a projection
+ * read them). The affected query then sends its own fetch, which reports the error or the gap, or
+ * reads the large entry within the usual memory limits.
  */
 public final class SubscribedPages {
   private SubscribedPages() {}
 
-  /** Whether a feed has changed whose subscription asks for a page. */
+  /** Returns true if at least one subscription asks for a page and its feed has changed. */
   public static boolean areWanted(GroupProgress progress, List<FeedSubscription> subscriptions) {
     for (var i = 0; i < progress.updates().size(); i++) {
       if (progress.updates().get(i).hasChanged() && subscriptions.get(i).fetch().isPresent()) {
@@ -33,11 +37,13 @@ public final class SubscribedPages {
   }
 
   /**
-   * Adds the pages of the changed feeds, up to the last offset of {@code progress}. No further page
-   * is read once the earlier ones together have its maximum size.
+   * Returns {@code progress} with a page added for each changed feed whose subscription asks for a
+   * page. The pages extend at most to the last offset of {@code progress}. A page is omitted if the
+   * total size of the earlier pages has already reached the maximum size requested for that page.
    *
-   * @param progress has an update for each subscription
-   * @param handle includes the last batch of {@code progress}
+   * @param progress the reply to the watch, which has one update for each subscription, in the same
+   *     order
+   * @param handle a read handle that includes the last batch reported by {@code progress}
    */
   public static GroupProgress addTo(
       GroupProgress progress, List<FeedSubscription> subscriptions, ReadHandle handle) {

@@ -12,27 +12,35 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Records how to convert a range of a group's offsets into times, for queries such as "all events
- * since 10:00".
+ * Records how to convert a range of an event group's offsets into times, for queries such as "all
+ * events since 10:00".
  *
- * <p>An offset contains a microsecond, but after a fault of the clocks that may be far ahead of the
- * time of its write (see {@code HybridClock}). An index by time would cost a further key for each
- * event. So a group stores only the difference, and only when it changes. For example, within a
- * mark whose bias is an hour, the events since 10:00 are those whose offsets show 11:00 or later.
- * {@link TimeSearch} does this conversion.
+ * <p>Each offset contains a time in microseconds. After a clock fault, however, that time may be
+ * far ahead of the actual time of the write, because offsets must never decrease (see {@code
+ * HybridClock}). A separate index by time would cost an additional key for each event. A group
+ * therefore stores only the difference, called the <em>bias</em>, and stores it only when it
+ * changes. For example, within a mark whose bias is one hour, the events since 10:00 are those
+ * whose offsets contain 11:00 or later. {@link TimeSearch} performs this conversion.
  *
- * <p>The newest mark of a group is <em>open</em>. The writer closes it and opens another when it no
- * longer fits a write. With correct clocks, that happens once after each start of all nodes. A
- * closed mark is valid in any group, so a regrouping copies the marks along with the events.
+ * <p>The bias is measured against the <em>baseline time</em>, which is the time confirmed by a
+ * majority of the nodes (the <em>cluster time</em>), except that it follows a sudden jump of the
+ * clocks only after a delay. See {@link ClusterClock}.
+ *
+ * <p>The newest mark of a group is <em>open</em>, which means that its range has no end yet. When
+ * the open mark no longer describes a new write, the group's writer closes the mark and opens
+ * another. With correct clocks, that happens once after each start of the whole cluster. A closed
+ * mark is valid in any group, so a {@link Regrouping} copies the marks along with the events.
  *
  * @param first the first offset of the range
- * @param last its last offset, or {@link #OPEN}
- * @param bias the microseconds by which an offset is ahead of the baseline time of its write. The
- *     true value may be up to {@link #PRECISION_MICROS} larger, so a query may begin early, but not
- *     late
- * @param jump the microseconds by which the timestamps are ahead of the baseline time, rounded up;
- *     0 unless the cluster time had jumped, and had not settled yet
- * @param baselineStart see {@link ClusterClock.Moment#baselineStart}
+ * @param last the last offset of the range, or {@link #OPEN}
+ * @param bias the number of microseconds by which an offset is ahead of the baseline time of its
+ *     write. The true value may be up to {@link #PRECISION_MICROS} larger, so a query may start too
+ *     early, but not too late
+ * @param jump the number of microseconds by which the timestamps of the writes are ahead of the
+ *     baseline time, rounded up. It is 0 unless the cluster time had jumped and the baseline time
+ *     had not followed yet
+ * @param baselineStart identifies the baseline that was in effect; see {@link
+ *     ClusterClock.Moment#baselineStart}
  */
 public record TimeMark(long first, long last, long bias, long jump, long baselineStart) {
   public static final long PRECISION_MICROS = 3_000_000;
@@ -41,17 +49,20 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
   private static final long SECOND = 1_000_000;
 
   /**
-   * The mark for a write: the current one if it still fits.
+   * Returns the mark that describes a new write. This is {@code current} if that mark still fits
+   * the write, and a new open mark otherwise.
    *
-   * @param offset the write's first one
+   * @param offset the first offset of the write
    */
   public static TimeMark of(Optional<TimeMark> current, long offset, ClusterClock.Moment time) {
     var bias = Offsets.microsOf(offset) - time.baselineMicros();
     var jump = time.micros() - time.baselineMicros();
     var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
-    // Otherwise the offsets wait for the time to catch up, and their bias shrinks meanwhile.
+    // If the bias is close to a whole number of steps, the offsets advance with the time and the
+    // bias stays constant. Otherwise the offsets are waiting for the time to catch up, and the bias
+    // shrinks meanwhile.
     var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
-    // The margins let a new mark fit the following writes too.
+    // Add margins, so that a new mark also fits the following writes.
     var newBias = advancesWithTime ? wholeSteps : bias - 2 * SECOND;
     var newJump = jump == 0 ? 0 : jump + SECOND / 4;
     return current
@@ -72,9 +83,10 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
   }
 
   /**
-   * The changes that close the previous mark and open this one. They must precede its first write.
+   * Returns the mutations that close the previous mark and store this mark as the open mark. They
+   * must be written before the first write that this mark describes.
    *
-   * @param lastOffset of the group before that write
+   * @param lastOffset the group's last offset before that write
    */
   public Mutations replacing(Optional<TimeMark> previous, long lastOffset) {
     var step = Mutations.builder();
@@ -86,7 +98,10 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
     closed(lastOffset).ifPresent(mark -> target.put(Keys.timeMark(first), mark.encode()));
   }
 
-  /** Empty if the write that followed the mark was lost. */
+  /**
+   * Returns this mark with its range limited to {@code lastOffset}. The result is empty if the mark
+   * starts after that offset, which happens if the first write of the mark was lost.
+   */
   private Optional<TimeMark> closed(long lastOffset) {
     return first > lastOffset
         ? Optional.empty()
@@ -100,7 +115,10 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
         .filter(mark -> mark.first <= WriterHandover.lastOffset(handle));
   }
 
-  /** All marks, closed, in the order of their first offsets. */
+  /**
+   * Returns all marks of the group, sorted by their first offsets. The open mark is returned as if
+   * it had been closed at the group's last offset.
+   */
   static List<TimeMark> readAll(ReadHandle handle) {
     var end = WriterHandover.lastOffset(handle);
     var marks = new ArrayList<TimeMark>();
@@ -115,16 +133,22 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
     return marks;
   }
 
-  /** The mark of the group's last write, closed. */
+  /**
+   * Returns the mark that describes the group's last write, closed at that write, or empty if the
+   * group has no marks.
+   */
   public static Optional<TimeMark> readLast(ReadHandle handle) {
     return readAll(handle).stream().max(Comparator.comparingLong(TimeMark::last));
   }
 
   /**
-   * An offset that the group can't have reached at a time, if it has kept this mark's bias. A
-   * restored cluster begins above it, so that it does not reuse the offsets of discarded writes.
+   * Returns an offset that the group cannot have reached at the given time, provided that the group
+   * has kept this mark's bias. A restored cluster starts above this offset, so that it does not
+   * reuse the offsets of writes that the restore has discarded.
    *
-   * @return 0 without a lasting bias, because the time itself is then such a bound
+   * @param micros the time in microseconds since 1970
+   * @return the bound, or 0 if the bias is too small to last, because the time itself is then a
+   *     sufficient bound
    */
   public long boundAt(long micros) {
     return bias < Offsets.BIAS_STEP_MICROS ? 0 : Offsets.at(micros + bias + PRECISION_MICROS);

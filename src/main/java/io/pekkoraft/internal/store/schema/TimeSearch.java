@@ -13,38 +13,54 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Finds the offsets that a group has assigned at or after a time, for a query that begins at that
- * time.
+ * Finds the ranges of offsets that an event group has assigned at or after a given time, for a
+ * query that starts at that time.
  *
- * <p>Normally it adds the bias of each {@link TimeMark} to the time, and takes the mark's offsets
- * from there on. That would be wrong for a mark that was written with wrong clocks. Such a mark
- * lies in the future, or before the marks that precede it. Its writes count as made when the next
- * baseline of the clock began, which is the latest time that they can have. So in doubt a query
- * delivers an older event, rather than hiding a newer one.
+ * <p>The search uses the group's {@link TimeMark}s. Each mark covers a range of offsets, and
+ * records the <em>bias</em> by which these offsets are ahead of the times of their writes. Normally
+ * the search adds a mark's bias to the requested time, and selects the mark's offsets from that
+ * point on.
+ *
+ * <p>That method would give wrong results for a mark that was written while the clocks were wrong.
+ * Such a mark is recognized because its times lie in the future, or before the times of the
+ * preceding marks. Its writes are treated as if they had been made when the clock's next
+ * <em>baseline</em> started (see {@link ClusterClock}), which is the latest time at which they can
+ * have been made. When in doubt, a query therefore delivers an event that is too old rather than
+ * omitting an event that is new enough.
  *
  * <p>For example, a cluster starts at 09:00 with clocks that are a year ahead, and restarts at
- * 09:30 with correct ones. A query from 09:20 gets all events of that half hour, and a query from
- * 09:40 gets none of them.
+ * 09:30 with correct clocks. A query from 09:20 receives all events of that half hour, and a query
+ * from 09:40 receives none of them.
  *
- * <p>After a regrouping, a group has the marks of several old groups, which overlap. If one was
- * written from 10:00 to 12:00 and another from 10:01 to 11:00, the second mark begins later and
- * ends earlier, although no clock was set back. So a mark is compared only with those that have
- * ended before it begins.
+ * <p>After a {@link Regrouping}, a group has the marks of several old groups, and these marks
+ * overlap. If one mark was written from 10:00 to 12:00 and another from 10:01 to 11:00, the second
+ * mark starts later and ends earlier, although no clock was set back. A mark is therefore compared
+ * only with the marks whose offset ranges end before its own range starts.
  */
 final class TimeSearch {
-  /** A time is impossible if it is further beyond the present than a request can be delayed. */
+  /**
+   * The tolerance for deciding that a clock was wrong. A time counts as impossible if it is more
+   * than this many microseconds in the future, which is more than the delay of a request could
+   * explain.
+   */
   private static final long FUTURE_MICROS = 60_000_000;
 
   private final FindTime request;
   private final List<Range> ranges = new ArrayList<>();
 
-  /** The highest offset of the marks that were visited so far. */
+  /** The highest offset covered by the marks that have been visited so far. */
   private long visitedTo;
 
-  /** The highest offset in {@link #ranges}, or -1; at most {@link #visitedTo}. */
+  /**
+   * The highest offset in {@link #ranges}, or -1 if no range has been found yet. It never exceeds
+   * {@link #visitedTo}.
+   */
   private long foundTo = -1;
 
-  /** The last write of a mark, and its time. */
+  /**
+   * The offset of the last write that a mark covers, and the time of that write in microseconds
+   * since 1970.
+   */
   private record End(long offset, long micros) {}
 
   private TimeSearch(FindTime request) {
@@ -63,7 +79,7 @@ final class TimeSearch {
 
   private void visit(List<TimeMark> marks) {
     var nextBaselineStarts = nextBaselineStarts(marks);
-    var reached = Long.MIN_VALUE; // The latest possible time of the earlier writes.
+    var reached = Long.MIN_VALUE; // The latest possible time of the writes before the current mark.
     var overlapping = new PriorityQueue<>(Comparator.comparingLong(End::offset));
     for (var i = 0; i < marks.size(); i++) {
       var mark = marks.get(i);
@@ -78,9 +94,11 @@ final class TimeSearch {
           end + FUTURE_MICROS < reached
               && reached <= nextBaseline
               && nextBaseline != Long.MAX_VALUE;
-      // A reader that asks for the future may know the time better than the clock does.
+      // Treat a mark in the future as wrong only if the requested time is not in the future too. A
+      // reader that asks for a future time may know the time better than this clock does.
       if (wasAhead && !isImpossible(request.micros()) || wasBehind) {
-        // All that is known of these writes is that they precede the next baseline.
+        // The times in this mark are wrong. It is only known that its writes precede the next
+        // baseline, so select either all of them or none.
         add(mark, request.micros() <= nextBaseline ? 0 : mark.last());
       } else {
         add(mark, Offsets.at(request.micros() + bias - 1));
@@ -92,8 +110,8 @@ final class TimeSearch {
   }
 
   /**
-   * For each mark, the start of the baseline after its own; {@code Long.MAX_VALUE} if there is
-   * none.
+   * Returns, for each mark, the start time of the baseline that followed the mark's own baseline,
+   * or {@code Long.MAX_VALUE} if no later baseline is known.
    */
   private long[] nextBaselineStarts(List<TimeMark> marks) {
     var starts = new long[marks.size()];
@@ -110,9 +128,10 @@ final class TimeSearch {
   }
 
   /**
-   * What to subtract from a mark's offsets to get their times. During a jump, a write has two
-   * times: the cluster time and the baseline time. The later one counts, unless it is in the
-   * future.
+   * Returns the number of microseconds to subtract from a mark's offsets to obtain the times of
+   * their writes. After a jump of the clocks, a write has two possible times: the cluster time,
+   * which includes the jump, and the baseline time, which does not. The later time is used, unless
+   * it is in the future.
    */
   private long biasOf(TimeMark mark) {
     var toLater = mark.bias() - Math.max(0, mark.jump());
@@ -124,11 +143,12 @@ final class TimeSearch {
     return micros > request.presentMicros() + FUTURE_MICROS;
   }
 
-  /** Adds the offsets of the mark that are above {@code after}. */
+  /** Adds the mark's offsets above {@code after} to the result. */
   private void add(TimeMark mark, long after) {
     var start = Math.max(after, mark.first() - 1);
     if (start < mark.last()) {
-      // No write lies between two marks, so one range may span both. That keeps the reply small.
+      // Extend the range back to the previous range if possible. There is no write between two
+      // marks, so one range may span both marks, which keeps the reply small.
       var continues = after < mark.first() && foundTo == visitedTo;
       ranges.add(new Range(continues ? Math.min(start, foundTo) : start, mark.last()));
       foundTo = Math.max(foundTo, mark.last());

@@ -16,8 +16,15 @@ import java.util.List;
 import org.apache.pekko.Done;
 
 /**
- * Writes the former data of a deleted entity behind its tombstone. The events have old timestamps
- * at new offsets, so a mark tells a search by time where they are.
+ * The rules for restoring a deleted entity from data that was read from the backup archive.
+ *
+ * <p>The old events, snapshot and durable state are written again after the tombstone that the
+ * deletion has left, with their sequence numbers shifted accordingly. For example, if the tombstone
+ * has sequence number 6, the old events 1 to 5 become events 7 to 11.
+ *
+ * <p>The restored events keep their old timestamps, but receive new offsets. The range of these
+ * offsets is therefore stored under a separate key, so that a query by time can tell where such
+ * events are (see {@link TimeSearch}).
  */
 final class Undeletion {
   private Undeletion() {}
@@ -37,7 +44,8 @@ final class Undeletion {
       throw new SequenceConflict(id + " exists. To replace it, delete it first.");
     }
     head.requireHighest(id, request.expectedSequenceNr());
-    // No number is used twice, so an actor from before the deletion still fails at its next write.
+    // Shift all sequence numbers above the tombstone. No number is used twice, so an actor from
+    // before the deletion still fails at its next write.
     var shift = head.highest();
     var history = request.history();
     var begun = head.continuedAt(shift + history.deletedTo(), shift + history.erasedAt());
@@ -62,8 +70,8 @@ final class Undeletion {
                         shift + it.sequenceNr(), it.timestamp(), it.payload(), it.metadata()));
     var events =
         history.events().stream().map(it -> it.withSequenceNr(shift + it.sequenceNr())).toList();
-    // Each part writes a head, and the last one wins. So each begins with the head that the part
-    // before it leaves.
+    // The state, the snapshot and the events each write a head record, and the last write wins.
+    // Each part must therefore start from the head record that the previous part produces.
     var parts = new ArrayList<RequestDecision<Done>>();
     state.ifPresent(it -> parts.add(DurableStateRules.save(new SaveState(id, it), begun, handle)));
     snapshot.ifPresent(

@@ -4,11 +4,18 @@ import io.pekkoraft.internal.store.replica.Mutations;
 import java.util.ArrayList;
 import java.util.Optional;
 
-/** Dates a batch by the timestamps of the data that it writes. */
+/**
+ * Derives the time of a batch of mutations from the timestamps of the events and durable states
+ * that the batch writes. {@code LastCommittedWrite} uses this class to report how recent the data
+ * in a peer's Raft log is.
+ */
 public final class WriteTime {
   private WriteTime() {}
 
-  /** The newest timestamp of the events and durable states in a batch, if it has any. */
+  /**
+   * Returns the newest timestamp of the events and durable states in a batch, in milliseconds since
+   * 1970, or empty if the batch writes neither.
+   */
   public static Optional<Long> of(Mutations batch) {
     var times = new ArrayList<Long>();
     batch.forEach((key, value) -> timestampOf(key, value).ifPresent(times::add), key -> {});

@@ -12,13 +12,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a writer takes over from the writers before it.
+ * The stored state that a new writer of an event group takes over from the previous writers. The
+ * <em>writer</em> is the actor on the leader's node that validates requests and proposes batches of
+ * writes. It reads this state when it starts, so that it can continue the sequence of offsets and
+ * complete any unfinished work. The static methods read and write some of the underlying keys.
  *
- * @param formatVersion the newest that they have written; 0 in an empty group
- * @param ceiling they have promised no watermark above it and {@code lastOffset}
- * @param cleanup deletes unfinished changes; these must be the writer's first steps
- * @param unswept the ids that need a {@link Sweep}
- * @param holdsEvents whether any id has {@link HeldEvents}
+ * @param formatVersion the newest format version that any writer has used, or 0 in an empty group
+ * @param lastOffset the highest offset that the group has stored
+ * @param ceiling no previous writer has announced a watermark above both this offset and {@code
+ *     lastOffset}. A watermark is a promise to queries that no further write will get an offset at
+ *     or below it, so the new writer must assign higher offsets
+ * @param cleanup the mutations that delete the keys of unfinished writes (see {@link StagedKeys}).
+ *     The new writer must write them before anything else
+ * @param unswept the persistence ids that need a {@link Sweep} to remove the keys of deleted data
+ * @param holdsEvents whether any id has deleted events that still have keys (see {@link
+ *     HeldEvents})
+ * @param fenced the evicted nodes whose requests the group rejects
+ * @param timeMark the open time mark, if there is one
  */
 public record WriterHandover(
     int formatVersion,
@@ -29,12 +39,18 @@ public record WriterHandover(
     boolean holdsEvents,
     FencedNodes fenced,
     Optional<TimeMark> timeMark) {
-  /** The most that the last stamp and {@link #putLastOffset} add to a batch. */
+  /**
+   * The maximum number of bytes that the final write marker and {@link #putLastOffset} add to a
+   * batch. A write marker marks the end of one write in a batch, and records its offsets and time.
+   */
   public static final int LAST_OFFSET_BYTES = Mutations.WriteMarker.BYTES + Mutations.OVERHEAD + 11;
 
   /**
-   * @throws IllegalStateException if the group has a newer format version. This build would erase
-   *     the fields, and miss the indexes, that it does not know
+   * Reads the state that the previous writers have left in a group's data.
+   *
+   * @throws IllegalStateException if the group has been written in a newer format version than this
+   *     release supports. This release would drop the fields that it does not know, and would fail
+   *     to maintain unknown indexes
    */
   public static WriterHandover read(ReadHandle handle) {
     int formatVersion =
@@ -61,14 +77,20 @@ public record WriterHandover(
     return version;
   }
 
-  /** The step that must precede the first write in a format version. */
+  /**
+   * Returns the mutations that record a format version. They must be written before the first write
+   * that uses this version.
+   */
   public static Mutations beginFormat(int version) {
     return Mutations.builder()
         .put(Keys.FORMAT_VERSION, new RecordOutput().number(version).toArray())
         .build();
   }
 
-  /** Returns the highest offset in the read handle. Later changes have higher ones. */
+  /**
+   * Returns the offset of the last write that the read handle includes, or 0 for an empty group.
+   * All later writes have higher offsets.
+   */
   public static long lastOffset(ReadHandle handle) {
     return numberAt(Keys.LAST_OFFSET, handle);
   }

@@ -15,7 +15,14 @@ import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs some checks once each, one after the other. A check without a result stops no other. */
+/**
+ * Runs a set of {@link ScrubCheck}s one after another, each check once and in random order. {@link
+ * ScrubJob} advances the sequence step by step.
+ *
+ * <p>A check <em>has a result</em> if it has verified its data successfully. A check without a
+ * result, for example because it has failed or other nodes are down, must be repeated in a later
+ * sequence, but does not prevent the remaining checks from running.
+ */
 final class CheckSequence {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
@@ -26,31 +33,44 @@ final class CheckSequence {
   private Optional<ScrubCheck> current = Optional.empty();
   private boolean haveAllResults = true;
 
-  /** Begins checks by their names. */
+  /** Creates checks from their names. */
   interface Checks {
-    /** Empty if there is nothing to check, as for a replica that has left the node. */
+    /**
+     * Starts the check with this name. Returns empty if there is nothing to check, for example
+     * because the replica is no longer on this node.
+     */
     Optional<ScrubCheck> begin(String name) throws IOException;
   }
 
   /**
-   * @param onResult gets the name of each check that need not be repeated
+   * Creates a sequence of the checks with the given names.
+   *
+   * @param onResult called with the name of each check that has finished and does not have to be
+   *     repeated
    */
   CheckSequence(Collection<String> names, Checks checks, Consumer<String> onResult) {
     var shuffled = new ArrayList<>(names);
-    // A long check without a result must not always come first.
+    // Shuffle the checks, so that a long check that keeps having to be repeated does not always run
+    // first and delay the others.
     Collections.shuffle(shuffled, ThreadLocalRandom.current());
     this.remaining = new ArrayDeque<>(shuffled);
     this.checks = checks;
     this.onResult = onResult;
   }
 
-  /** Completes at the end, with whether all checks have a result. */
+  /**
+   * Returns a future that completes after the last check. Its value is true if no check has to be
+   * repeated.
+   */
   CompletableFuture<Boolean> result() {
     return result;
   }
 
   /**
-   * @param onRead gets the size of each read, in bytes
+   * Performs one step of the current check, and returns when the next step is due. Returns {@code
+   * Next.END} once all checks have run.
+   *
+   * @param onRead called with the size of each read, in bytes
    */
   Next step(IntConsumer onRead) {
     if (remaining.isEmpty()) {

@@ -3,25 +3,46 @@ package io.pekkoraft.internal.store.scrub;
 import java.util.Collection;
 import java.util.Collections;
 
-/** The result of comparing this node's replica with the others, from the best to the worst. */
+/**
+ * The result of comparing this node's replica of a group with the replicas on other nodes, as the
+ * {@link Scrub} does for each range of keys. Each replica computes a digest of its data, and the
+ * digests count as votes.
+ *
+ * <p>The constants are ordered from best to worst, and {@link KeyCheck} relies on that order.
+ */
 enum ComparisonResult {
-  /** All replicas have the same data, or a majority votes for it. */
+  /**
+   * This replica's data is confirmed: either a majority of the replicas votes for it, or all
+   * replicas have the same data.
+   */
   SOUND,
-  /** Too few replicas have answered, and none of them differs. */
+  /**
+   * Too few replicas have answered to confirm this replica's data, but no answer differs from it.
+   */
   UNKNOWN,
-  /** The replicas differ, and no majority agrees. */
+  /**
+   * At least one replica differs from this replica, and no version of the data has the votes of a
+   * majority.
+   */
   DISPUTED,
-  /** A majority votes for other data. */
+  /** A majority of the replicas agrees on data that differs from this replica's data. */
   OUTVOTED;
 
   /**
-   * @param isCopy a copy has the faults of its source, so it has no vote until it was found sound
+   * The answer of one replica to a comparison.
+   *
+   * @param isCopy true if the replica was copied from another node and has not been confirmed by a
+   *     comparison since. Such a replica would repeat any corruption of its source, so its digest
+   *     does not count as a vote
    */
   record Answer<D>(D digest, boolean isCopy) {}
 
   /**
-   * @param answers those of the replicas that have answered, including this one
-   * @param replicas the number of all replicas
+   * Determines the result for this node's replica.
+   *
+   * @param own the digest of this node's replica
+   * @param answers the answers that have been received, including the answer of this node's replica
+   * @param replicas the total number of replicas in the group
    */
   static <D> ComparisonResult of(D own, Collection<Answer<D>> answers, int replicas) {
     var votes = answers.stream().filter(it -> !it.isCopy()).map(Answer::digest).toList();

@@ -8,10 +8,11 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Verifies the checksums of some files. Damage is no result, so the check is repeated until the
- * files are replaced.
+ * Verifies the checksums of a set of files. If a file is corrupt, the check does not count as
+ * completed, so the scrub repeats it until the file has been replaced.
  *
- * @param onEnd gets the damage, or an empty value
+ * @param onEnd called when the scan has finished, with a description of the corruption, or with an
+ *     empty value if no corruption was found
  */
 record FileCheck(FileScan scan, Consumer<Optional<String>> onEnd) implements ScrubCheck {
   @Override

@@ -12,11 +12,14 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 
 /**
- * Compares the keys of one replica with the other replicas, span by span, from some key to the end.
+ * The scrub check that compares the data of one local replica with the replicas on other nodes,
+ * from a given key to the last key. The data is compared in <em>spans</em>, which are consecutive
+ * ranges of keys of limited size (see {@link SpanComparison}).
  *
- * <p>Each span has read handles of its own, because a pass takes hours, and an open handle delays
- * erasures. Spans of different batches still cover all data: damage to a key stays until a batch
- * replaces that key on all replicas.
+ * <p>Each span opens its own read handles (database snapshots), because the whole check can take
+ * hours, and an open handle delays the erasure of deleted data from disk. Different spans are
+ * therefore compared at different points in the group's history. The check still covers all data,
+ * because a corrupt key stays corrupt until a write replaces that key on all replicas.
  */
 final class KeyCheck implements ScrubCheck {
   private static final int ATTEMPTS = 3;
@@ -30,10 +33,13 @@ final class KeyCheck implements ScrubCheck {
   private ComparisonResult worst = ComparisonResult.SOUND;
 
   /**
-   * @param spans compares the span that begins at a key
-   * @param position gets the key at which a later check must begin. It never passes a difference,
-   *     which that check would miss
-   * @param onEnd gets the worst verdict of the spans
+   * Creates a check that starts at the key {@code first}.
+   *
+   * @param spans compares the span that starts at the given key
+   * @param position called with the key at which a later check must resume, or with an empty key
+   *     once the last span has been compared. The resume key never advances past a span that
+   *     differed, because the later check would then miss the difference
+   * @param onEnd called at the end of the check with the worst result of all spans
    */
   KeyCheck(
       Bytes first,

@@ -17,11 +17,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checks of a pass, and what follows from their results. They are {@code wal}, {@code
- * snapshots}, and two for each replica, such as {@code events-0/s1 files} and {@code events-0/s1
- * keys}.
+ * Defines the checks that make up one pass of the {@link Scrub} on this node, and acts on their
+ * results, for example by updating the {@link ScrubStatus}.
  *
- * @param comparison empty without a cluster
+ * <p>Each check is identified by a name. The check {@code wal} verifies the node's write-ahead log,
+ * and {@code snapshots} verifies its Raft snapshots. Each replica of the event store has two more
+ * checks: for example, {@code events-0/s1 files} verifies the checksums of the replica's files, and
+ * {@code events-0/s1 keys} compares the replica's data with the replicas on other nodes.
+ *
+ * @param comparison compares replicas with other nodes. Empty if the node is not part of a cluster,
+ *     in which case there are no {@code keys} checks
  */
 record NodeChecks(
     ActorSystem<?> system,
@@ -41,7 +46,9 @@ record NodeChecks(
     return names;
   }
 
-  /** The names of the checks that compare a replica. */
+  /**
+   * Returns the names of the checks that compare a local replica with the replicas on other nodes.
+   */
   List<String> comparisons() {
     return members().stream().map(replica -> replica.name() + KEYS).toList();
   }
@@ -52,7 +59,10 @@ record NodeChecks(
         .orElse(List.of());
   }
 
-  /** See {@link CheckSequence.Checks#begin}. */
+  /**
+   * Starts the check with this name, or returns empty if there is nothing to check. This method
+   * implements {@link CheckSequence.Checks#begin}.
+   */
   Optional<ScrubCheck> begin(String name) throws IOException {
     if (name.equals(ScrubStatus.WAL)) {
       return WalExtension.scrub(system, this::onWalRepaired)
@@ -67,7 +77,10 @@ record NodeChecks(
         .or(() -> find(members(), KEYS, name).map(this::compareKeys));
   }
 
-  /** Like {@link #begin}, but only for a copy that was not found sound yet. */
+  /**
+   * Starts the comparison with this name only if its replica was copied from another node and has
+   * not been confirmed by a comparison since. Otherwise returns empty.
+   */
   Optional<ScrubCheck> beginIfCopy(String name) {
     return find(members(), KEYS, name).filter(it -> it.stored().isCopy()).map(this::compareKeys);
   }
@@ -100,7 +113,8 @@ record NodeChecks(
   }
 
   private ScrubCheck compareKeys(Replica replica) {
-    // Names the generation that is compared. A copy that replaces it must not be confirmed.
+    // The start position records the number of the database that is being compared. If a copy from
+    // another node replaces that database meanwhile, the result must not confirm the new database.
     var start = position.keysOf(replica, now());
     return new KeyCheck(
         Bytes.wrap(start.nextKey()),
@@ -127,7 +141,10 @@ record NodeChecks(
     }
   }
 
-  /** No later check would end the dispute about a replica that has left this node. */
+  /**
+   * Clears the reported disputes (replicas that differ without a majority) for groups that no
+   * longer have a replica on this node. No later check on this node would clear them.
+   */
   void forgetFormerReplicas() {
     if (!status.disputed().isEmpty()) {
       var groups = members().stream().map(Replica::group).toList();
@@ -164,7 +181,10 @@ record NodeChecks(
     }
   }
 
-  /** About what the throttle counts for a whole pass, in bytes. */
+  /**
+   * Returns an estimate of the number of bytes that a whole scrub pass counts against the scrub's
+   * rate limit.
+   */
   long bytesOfPass() {
     var peers = members().stream().mapToInt(it -> comparison.orElseThrow().peersOf(it).size());
     return store.scrubBytes(peers.max().orElse(0));

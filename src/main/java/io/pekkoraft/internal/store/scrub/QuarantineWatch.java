@@ -27,27 +27,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the databases in the {@link Quarantine}, and deletes each when its group can't need it
- * any more, unless it is outvoted and not released.
+ * A background job that reports the databases in the node's {@link Quarantine} to the {@link
+ * ScrubStatus}, and deletes them when they are no longer needed.
+ *
+ * <p>When a replica's database is found to be damaged, the node moves the database into quarantine
+ * and copies the replica again from another node. The damaged files are kept at first, because the
+ * other replicas may be damaged too. This job polls the group's peers, and deletes the files once
+ * the group has a quorum of healthy replicas and the local replica has been re-created. If disk
+ * space is short, the healthy quorum alone is sufficient.
+ *
+ * <p>A database that is <em>outvoted</em> has valid checksums, but its data differs from the
+ * majority. Its data may still be the correct version, so it is not deleted until an operator, or
+ * the erasure of deleted data, has released it.
  */
 final class QuarantineWatch implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
-  /** Applies while the quarantine is empty. Each step lists the directories of all replicas. */
+  /**
+   * The polling interval while the quarantine is empty and no replica has stopped. It is longer
+   * than {@link #INTERVAL}, because each step lists the directories of all replicas.
+   */
   private static final Duration QUIET_INTERVAL = Duration.ofSeconds(2);
 
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** How a group is doing without the database in the quarantine. */
+  /** How far a group has recovered since one of its databases was moved into quarantine. */
   enum Recovery {
-    /** That database may be needed to repair the group. */
+    /**
+     * The group is not known to have a quorum of healthy replicas, so the quarantined database may
+     * be needed to repair the group.
+     */
     AT_RISK,
 
-    /** A quorum is sound, but this node's replica is not refilled yet. */
+    /**
+     * The group has a quorum of healthy replicas, but this node's replica has not been re-created
+     * from another node yet.
+     */
     QUORUM,
 
-    /** Only a finished copy proves that its source is readable, so this is awaited if it fits. */
+    /**
+     * The group has a quorum of healthy replicas, and this node's replica has been re-created. Only
+     * a completed copy proves that its source is readable, so the deletion waits for this state
+     * unless disk space is short.
+     */
     REFILLED
   }
 
@@ -57,15 +80,18 @@ final class QuarantineWatch implements BackgroundJob {
   private final ScrubStatus status;
   private final Function<String, CompletionStage<Recovery>> recoveryOfGroup;
 
-  /** The names of the entries whose replicas this node has got again. */
+  /** The names of the quarantine entries whose replicas have been re-created on this node. */
   private final Set<String> refilled = new TreeSet<>();
 
-  /** Whether the last step has found no stopped replica, and nothing in the quarantine. */
+  /** True if the last step found that the quarantine is empty and that no replica has stopped. */
   private boolean isQuiet;
 
   private Optional<CompletableFuture<List<Finding>>> asking = Optional.empty();
 
-  /** The status of the node depends on this job, so only failures in a row slow it down. */
+  /**
+   * The delay after a failed step. It doubles with each consecutive failure and is reset by a
+   * successful step, because the node's status is only up to date if this job runs frequently.
+   */
   private Duration pause = INTERVAL;
 
   QuarantineWatch(
@@ -150,7 +176,9 @@ final class QuarantineWatch implements BackgroundJob {
   }
 
   /**
-   * @param own the peers of the group on this node
+   * Determines how far a group has recovered, based on the status that its peers have reported.
+   *
+   * @param own the group's peers on this node
    */
   private static Recovery recovery(List<RaftStatus> answers, List<PeerId> own) {
     var sound =

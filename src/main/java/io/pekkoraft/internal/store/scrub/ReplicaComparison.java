@@ -29,9 +29,17 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares spans of this node's replicas with those on other nodes ({@link SpanComparison}), and
- * answers the comparisons of those nodes. A node judges only its own replicas, so no request
- * changes another node. Thread-safe; no method waits.
+ * Compares the data of this node's replicas with the replicas on other nodes for the {@link Scrub},
+ * and answers the corresponding requests from those nodes. The comparison finds wrong data that has
+ * valid checksums.
+ *
+ * <p>One call of {@link #compare} covers one <em>span</em>, which is a range of keys of limited
+ * size. The protocol has two requests. {@link Pin} makes another replica open ("pin") a read
+ * handle, which is a snapshot of its database, and {@link Read} asks for the digest of the span as
+ * of a particular batch of writes. {@link SpanComparison} describes the details.
+ *
+ * <p>A node draws conclusions only about its own replicas, so no request changes the data of
+ * another node. Thread-safe; no method blocks.
  */
 final class ReplicaComparison {
   static final int SPAN_BYTES = 512 << 10;
@@ -52,7 +60,10 @@ final class ReplicaComparison {
 
   record Pinned(@JsonProperty("view") long handle, long groupId, long lastBatch, boolean isCopy) {}
 
-  /** Asks for the digest of a span, and closes the read handle. */
+  /**
+   * A request to compute the digest of a span as of the given batch, and then to close the pinned
+   * read handle. A request with a {@code maxBytes} of 0 serves only to close the handle.
+   */
   record Read(@JsonProperty("view") long handle, long batch, Bytes from, int maxBytes) {
     static Read nothingOf(Pinned pin) {
       return new Read(pin.handle(), pin.lastBatch(), Bytes.EMPTY, 0);
@@ -60,8 +71,11 @@ final class ReplicaComparison {
   }
 
   /**
-   * @param cost what the throttle charges for the span
-   * @param nextKey where the next span begins; empty after the last
+   * The outcome of comparing one span.
+   *
+   * @param cost the number of bytes that the span counts against the scrub's rate limit
+   * @param nextKey the key at which the next span starts. Empty after the last span, or if the
+   *     comparison could not be carried out
    */
   record Span(ComparisonResult verdict, int cost, Optional<Bytes> nextKey) {
     static final Span UNKNOWN = new Span(ComparisonResult.UNKNOWN, 0, Optional.empty());
@@ -99,12 +113,19 @@ final class ReplicaComparison {
         .orElse(List.of());
   }
 
-  /** False for a replica that has been moved away, and is about to be deleted. */
+  /**
+   * Returns true if the replica is still a member of its group. The result is false for a replica
+   * that has been moved to another node and is about to be deleted from this node.
+   */
   boolean isMember(Replica replica) {
     return peersOf(replica).contains(replica.peer());
   }
 
-  /** Compares about {@code maxBytes} from a key on, and stops a replica that is outvoted. */
+  /**
+   * Compares about {@code maxBytes} of a local replica's data, starting at the key {@code from}. If
+   * a majority of the replicas agrees on different data, the local replica is marked as damaged,
+   * which stops it.
+   */
   CompletableFuture<Span> compare(Replica replica, Bytes from, int maxBytes) {
     var peers = peersOf(replica);
     if (!peers.contains(replica.peer())) {
@@ -130,7 +151,10 @@ final class ReplicaComparison {
     }
   }
 
-  /** Leaves unreachable nodes out, so that a dead one does not delay each span. */
+  /**
+   * Sends a request to the node of each given peer, and returns the pending replies by peer. Peers
+   * on unreachable nodes are omitted, so that a node that is down does not delay every span.
+   */
   <Q, R> Map<PeerId, CompletableFuture<R>> ask(
       Collection<PeerId> peers, TypedService<Q, R> service, Function<PeerId, Q> request) {
     var calls = new TreeMap<PeerId, CompletableFuture<R>>();
@@ -144,18 +168,22 @@ final class ReplicaComparison {
     return calls;
   }
 
-  /** Fails if the replica does not reach the batch soon. */
+  /**
+   * Waits until the handle's replica has stored the given batch, and then computes the digest of a
+   * span as of that batch. The future fails if the replica does not reach the batch within {@link
+   * #TIMEOUT}.
+   */
   CompletableFuture<Digest> digest(PinnedHandle handle, long batch, Bytes from, int maxBytes) {
     return clock()
         .orTimeout(handle.whenStored(batch), TIMEOUT)
         .thenApplyAsync(stored -> handle.digest(batch, from, maxBytes), readers);
   }
 
-  // The requests of other nodes.
+  // Handlers for the requests from other nodes.
 
   private CompletionStage<Pinned> onPin(Pin request) {
-    // The store still has the read handle of a peer that has stopped, but it would reach no later
-    // batch.
+    // Reject the request if the peer has stopped. Its data could still be read, but it would never
+    // reach a later batch.
     if (PeerRegistry.get(system).find(request.group(), request.peer()).isEmpty()) {
       throw new IllegalStateException("The peer does not run on this node.");
     }

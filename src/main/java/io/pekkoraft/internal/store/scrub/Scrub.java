@@ -13,22 +13,27 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Reads all data of a node in the background, to find damage while other replicas can still repair
- * it.
+ * Reads all data of a node in the background, to find corruption while other replicas can still
+ * repair it.
  *
- * <p>Checksums reveal damage only when the data is read, and old events may not be read for years.
- * By then all replicas could be damaged. So a <em>pass</em> verifies the checksums of RocksDB's
- * files, the WAL and the snapshots, and compares each replica with those on other nodes ({@link
- * ReplicaComparison}). A check without a result, for example because nodes are down, is repeated. A
- * restart continues the pass.
+ * <p>Checksums reveal corruption only when the data is read, and old events may not be read for
+ * years. By then, all replicas could be corrupt. The scrub therefore runs a periodic <em>pass</em>
+ * over all data. A pass consists of <em>checks</em> that verify the checksums of RocksDB's files,
+ * the write-ahead log and the Raft snapshots, and that compare each replica with the replicas on
+ * other nodes ({@link ReplicaComparison}). A check that cannot be completed, for example because
+ * other nodes are down, is repeated. After a restart, the node continues the interrupted pass.
  *
- * <p>By default a pass begins every 24 hours and reads 2 MiB/s. If it has more than 84 GiB to read,
- * {@link ScrubSchedule} raises the rate, so that it still ends within 12 hours. Thread-safe.
+ * <p>By default, a pass starts every 24 hours and reads 2 MiB/s. If there is more than 84 GiB to
+ * read, {@link ScrubSchedule} raises the rate, up to a maximum, so that the pass still finishes
+ * within 12 hours. Thread-safe.
  */
 public final class Scrub {
   static final String INTERVAL = "pekko-raft.event-store.scrub.interval";
 
-  /** The longest wait before the first pass, and before checks without a result are repeated. */
+  /**
+   * The maximum delay before the first pass starts, and before checks that could not be completed
+   * are repeated.
+   */
   static final Duration SOON = Duration.ofMinutes(5);
 
   private final NodeStore store;
@@ -37,9 +42,13 @@ public final class Scrub {
   private final JobActor<ScrubJob> job;
 
   /**
-   * @param interval from the beginning of a pass to that of the next; empty for no passes
-   * @param rate in bytes per second
-   * @param maxRate up to which the rate rises, if a pass would otherwise take too long
+   * The settings of the scrub.
+   *
+   * @param interval the time from the start of one pass to the start of the next, or empty if
+   *     periodic passes are disabled
+   * @param rate the normal read rate, in bytes per second
+   * @param maxRate the limit, in bytes per second, up to which the rate is raised if a pass would
+   *     otherwise take too long
    */
   public record Settings(Optional<Duration> interval, long rate, long maxRate) {
     public Settings {
@@ -59,8 +68,8 @@ public final class Scrub {
   }
 
   /**
-   * Starts the scrub of a node with a data directory, before its peers. It ends with the actor
-   * system.
+   * Starts the scrub on a node that has a data directory. The scrub must be created before the
+   * node's peers start. It stops when the actor system terminates.
    */
   public Scrub(ActorSystem<?> system, Settings settings, NodeStore store, Placement placement) {
     var status = ScrubStatus.get(system);
@@ -75,9 +84,11 @@ public final class Scrub {
   }
 
   /**
-   * Runs each check from its position to its end, without a throttle.
+   * Runs an additional pass immediately, without a rate limit. A check that is already partly done
+   * continues from its current position.
    *
-   * @return whether all have a result
+   * @return a stage that completes with true if every check was completed, and with false if a
+   *     check has to be repeated
    */
   public CompletionStage<Boolean> runPass() {
     var result = job.call(ScrubJob::requestPass).thenCompose(pass -> pass);
@@ -85,7 +96,11 @@ public final class Scrub {
     return result;
   }
 
-  /** Completes when the file with the scrub's position has no key that is deleted by now. */
+  /**
+   * Rewrites the file that stores the scrub's position. When the stage completes, the file contains
+   * no key that had been deleted before this call. The erasure of deleted data calls this method,
+   * because a key may contain personal data.
+   */
   public CompletionStage<Done> savePosition() {
     return job.call(ScrubJob::savePosition);
   }

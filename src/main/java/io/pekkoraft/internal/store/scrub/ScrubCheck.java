@@ -4,15 +4,23 @@ import io.pekkoraft.internal.core.common.util.BackgroundJob.Next;
 import java.io.IOException;
 import java.util.function.IntConsumer;
 
-/** A part of a pass, such as reading the WAL. It holds nothing open between two steps. */
+/**
+ * One part of a {@link Scrub} pass, such as verifying the write-ahead log or comparing one replica
+ * with other nodes. A check advances in short steps. It must not keep resources open between steps,
+ * because it has no close method and may be abandoned.
+ */
 interface ScrubCheck {
   /**
-   * Does a bounded piece of work. A failure ends the check without a result.
+   * Performs a bounded amount of work, and returns when the next step is due, or {@code Next.END}
+   * if the check has finished. If this method throws, the check is aborted and is repeated later.
    *
-   * @param onRead gets the size of each read, in bytes
+   * @param onRead called with the size of each read, in bytes
    */
   Next step(IntConsumer onRead) throws IOException;
 
-  /** After the last step: whether it has come to a result, or must be repeated. */
+  /**
+   * Returns true if the check has verified its data successfully, and false if the check must be
+   * repeated. The value is meaningful only after the last step.
+   */
   boolean hasResult();
 }

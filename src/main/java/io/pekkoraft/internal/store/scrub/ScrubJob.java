@@ -19,28 +19,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the checks of the {@link Scrub} when they are due, and at its rate. Each {@link Task} is
- * either at rest or running. The running ones take turns, so a pass of many hours delays no other.
+ * The background job that runs the checks of the {@link Scrub} when they are due, and limits their
+ * read rate.
+ *
+ * <p>The work is divided into {@link Task}s. Each task is either <em>resting</em> (waiting for its
+ * next run) or running. The running tasks take turns step by step, so a scrub pass that lasts many
+ * hours does not block the other tasks. A pass requested through {@link Scrub#runPass} takes
+ * priority over all tasks.
  */
 final class ScrubJob implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
-  /** A restart repeats at most the work of this time. */
+  /**
+   * The maximum time between two saves of the scrub's position. After a restart, at most this much
+   * work is repeated.
+   */
   private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
 
   private static final Duration WAL_RECHECK = Duration.ofSeconds(30);
 
   private enum Task {
-    /** The checks of the current pass that have no result yet. */
+    /**
+     * Starts a new scrub pass if one is due, and runs the checks of the current pass that have not
+     * been completed yet.
+     */
     PASS,
 
     /**
-     * Compares the replicas that were just copied from another node. Such a replica has the faults
-     * of its source, so it has no vote until then, and should not wait for the next pass.
+     * Compares the replicas that have recently been copied from another node. Such a replica would
+     * repeat any corruption of its source, so it has no vote in comparisons until it has been
+     * confirmed. The confirmation should not have to wait for the next pass.
      */
     COPIES,
 
-    /** Reads a damaged WAL again, which repairs it once its peers have taken snapshots. */
+    /**
+     * Checks a damaged write-ahead log again. The check repairs the log once the node's peers have
+     * taken snapshots that replace the damaged part.
+     */
     DAMAGED_WAL
   }
 
@@ -51,30 +66,44 @@ final class ScrubJob implements BackgroundJob {
   private final LongSupplier nanoTime;
   private final Throttle throttle;
 
-  /** Empty if passes are off. */
+  /** The schedule of the periodic passes, or empty if they are disabled. */
   private final Optional<ScrubSchedule> schedule;
 
-  /** The time between two runs of a task, and before its first. */
+  /**
+   * The delay before the first run of a task, and between two runs. {@code DAMAGED_WAL} uses {@link
+   * #WAL_RECHECK} instead.
+   */
   private final Duration rest;
 
   private final Duration savePeriod;
 
-  /** The tasks at rest, each with the time of its next run. */
+  /**
+   * The tasks that are not running, each with the {@link #nanoTime} value at which its next run is
+   * due.
+   */
   private final Map<Task, Long> resting = new EnumMap<>(Task.class);
 
   private final Deque<Running> running = new ArrayDeque<>();
   private final Deque<CheckSequence> requested = new ArrayDeque<>();
 
-  /** The pass of the last process, for a node that has turned passes off. */
+  /**
+   * The state of the pass that was loaded at startup. If periodic passes are disabled, this state
+   * is saved again unchanged.
+   */
   private final ScrubPosition.Pass saved;
 
   private long nextSaveNanos;
   private long throttledUntilNanos;
 
-  /** Whether this process has gone on with the pass that a restart has interrupted. */
+  /**
+   * True once the task {@code PASS} has run in this process. Its first run resumes a pass that a
+   * restart has interrupted, if there is such a pass.
+   */
   private boolean hasResumed;
 
-  /** Reads the position. Blocks. */
+  /**
+   * Creates the job. This constructor blocks while it reads the scrub's saved position from disk.
+   */
   ScrubJob(Scrub.Settings settings, NodeChecks checks, LongSupplier nanoTime) {
     this.checks = checks;
     this.status = checks.status();
@@ -102,7 +131,7 @@ final class ScrubJob implements BackgroundJob {
     resting.put(task, after(task == Task.DAMAGED_WAL ? WAL_RECHECK : rest));
   }
 
-  /** See {@link Scrub#runPass}. */
+  /** Queues an additional pass that runs without a rate limit. See {@link Scrub#runPass}. */
   CompletableFuture<Boolean> requestPass() {
     var pass = new CheckSequence(checks.names(), checks::begin, name -> {});
     requested.add(pass);
@@ -216,7 +245,8 @@ final class ScrubJob implements BackgroundJob {
         checks.comparisons(),
         name -> {
           var check = checks.beginIfCopy(name);
-          check.ifPresent(it -> adjustRate(passes)); // The pass may have begun with an empty store.
+          // Recompute the rate, because the store may have been empty when the pass started.
+          check.ifPresent(it -> adjustRate(passes));
           return check;
         },
         name -> {});

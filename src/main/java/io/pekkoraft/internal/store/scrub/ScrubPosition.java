@@ -18,8 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far the scrub has got, so that it continues after a restart. A position that is lost or
- * outdated only makes it read data again. Not thread-safe; the methods may block.
+ * Tracks the progress of the {@link Scrub} and saves it in a file, so that a scrub pass can
+ * continue after a restart. The position consists of the checks that the current pass has not
+ * completed yet, and of the progress of the checks of each replica.
+ *
+ * <p>If the saved position is lost or outdated, the scrub merely reads some data again. Not
+ * thread-safe; the methods may block.
  */
 final class ScrubPosition {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
@@ -27,32 +31,45 @@ final class ScrubPosition {
 
   private final NodeStore store;
 
-  /** By the name of the replica. */
+  /** The progress of the unfinished file checks, by the name of the replica. */
   private final Map<String, TablePlace> tables = new TreeMap<>();
 
   private final Map<String, KeyPlace> keys = new TreeMap<>();
 
   /**
-   * @param ageMillis how long the node has run since the pass began
-   * @param open the names of the checks that have no result yet
+   * The state of a scrub pass.
+   *
+   * @param ageMillis the time for which the node has been running since the pass started
+   * @param open the names of the checks that have not been completed yet
    */
   record Pass(long ageMillis, List<String> open) {
-    /** A pass that has ended long ago. */
+    /**
+     * The state of a node without a saved position. It represents a pass that finished long ago, so
+     * that a new pass is due immediately.
+     */
     static final Pass NONE = new Pass(Long.MAX_VALUE / 2, List.of());
   }
 
   /**
-   * @param databaseNumber of the replica. A copy that replaces it is read from its beginning
-   * @param beganMillis when the reading of the tables began, since 1970
-   * @param lastTable the tables with this number and higher ones are verified
+   * The progress of verifying the tables (SST files) of one replica. The tables are verified in
+   * descending order of their file numbers.
+   *
+   * @param databaseNumber identifies the replica's database to which this progress applies. If a
+   *     copy from another node replaces the database, the check starts from the beginning
+   * @param beganMillis the time at which the check started, in milliseconds since 1970
+   * @param lastTable the number of the table that was verified last. The check continues with the
+   *     tables that have lower numbers
    */
   record TablePlace(
       @JsonProperty("generation") long databaseNumber, long beganMillis, long lastTable) {}
 
   /**
-   * Like {@link TablePlace}, for the comparison.
+   * The progress of comparing one replica with the replicas on other nodes.
    *
-   * @param nextKey all smaller keys are sound
+   * @param databaseNumber identifies the replica's database to which this progress applies, as in
+   *     {@link TablePlace}
+   * @param beganMillis the time at which the comparison started, in milliseconds since 1970
+   * @param nextKey the key at which the comparison continues. All smaller keys have been confirmed
    */
   record KeyPlace(
       @JsonProperty("generation") long databaseNumber, long beganMillis, byte[] nextKey) {
@@ -67,7 +84,10 @@ final class ScrubPosition {
     this.store = store;
   }
 
-  /** Reads the file, and returns its pass. */
+  /**
+   * Loads the position from its file, and returns the state of the saved pass. Returns {@link
+   * Pass#NONE} if the file is missing or unreadable.
+   */
   Pass load() {
     try {
       var content = store.readScrubPosition();
@@ -104,14 +124,18 @@ final class ScrubPosition {
     return known.databaseNumber() == start.databaseNumber() ? known : start;
   }
 
-  /** An empty key ends the comparison. */
+  /**
+   * Records the progress of a replica's comparison. An empty {@code nextKey} means that the
+   * comparison has finished, and removes the replica's entry.
+   */
   void setKeys(Replica replica, KeyPlace place) {
     keys.compute(replica.name(), (name, old) -> place.nextKey().length == 0 ? null : place);
   }
 
   /**
-   * A position may name a deleted row, so the file gets the last existing key before it. An erasure
-   * relies on that.
+   * Saves the position to its file. The key at which a comparison continues may belong to data that
+   * has since been deleted, so the file stores the last existing key before that key instead. The
+   * erasure of deleted data relies on this to remove deleted keys from the file.
    */
   void save(Pass pass) {
     var existing = new TreeMap<String, KeyPlace>();

@@ -8,14 +8,21 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Decides when a pass of the scrub begins, how fast it reads, and whether it is late. It counts
- * only the time in which the node runs, so no wall clock can postpone a pass. Not thread-safe.
+ * Decides when a pass of the {@link Scrub} starts, how fast it reads, and whether it is late. A
+ * pass is one verification of all the node's data.
+ *
+ * <p>The schedule counts only the time during which the node is running, so a wrong wall clock
+ * cannot postpone a pass. Not thread-safe.
  */
 final class ScrubSchedule {
   private final Scrub.Settings settings;
   private final Duration interval;
 
-  /** An interval of seconds asks for one pass after the other, and sets no deadline. */
+  /**
+   * The time within which a pass should finish. This is the configured interval, but at least
+   * {@link Scrub#SOON}, because an interval of a few seconds is a request to run passes
+   * continuously rather than a deadline.
+   */
   private final long deadlineMillis;
 
   private Pass pass;
@@ -38,7 +45,11 @@ final class ScrubSchedule {
     hasMissedDeadline |= !pass.open().isEmpty() && pass.ageMillis() >= deadlineMillis;
   }
 
-  /** Also after an unfinished pass: a check that never has a result must not stop the others. */
+  /**
+   * Starts a new pass with the given checks if the interval has elapsed, and returns true in that
+   * case. A new pass starts even if the previous pass is unfinished, because a check that can never
+   * be completed must not prevent the other checks from running again.
+   */
   boolean beginIfDue(Collection<String> checks) {
     var isDue = pass.ageMillis() >= interval.toMillis();
     if (isDue) {
@@ -55,10 +66,14 @@ final class ScrubSchedule {
     }
   }
 
-  /** Takes the size of a whole pass, and returns its bytes per second. */
+  /**
+   * Records the number of bytes that a whole pass has to read, and returns the rate at which the
+   * pass should read, in bytes per second.
+   */
   long plan(long bytes) {
     passBytes = bytes;
-    // The other half of the interval is for restarts, repeated checks and new data.
+    // Aim to finish in half the interval. The other half is a reserve for restarts, repeated checks
+    // and new data.
     return Math.max(settings.rate(), Math.min(2 * neededRate(), settings.maxRate()));
   }
 

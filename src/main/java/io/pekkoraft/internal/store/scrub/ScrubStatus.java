@@ -12,7 +12,11 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** The progress of a node's scrub, and the damage that the node knows of. Thread-safe. */
+/**
+ * The progress of a node's {@link Scrub} (the background verification of stored data), and the
+ * damage that is currently known on the node. The scrub and {@link QuarantineWatch} update this
+ * extension, and status reports and metrics read it. Thread-safe.
+ */
 public final class ScrubStatus implements Extension {
   private static final ExtensionKey<ScrubStatus> ID =
       new ExtensionKey<>(system -> new ScrubStatus());
@@ -34,44 +38,66 @@ public final class ScrubStatus implements Extension {
     return ID.apply(system);
   }
 
-  /** The bytes that have counted against the scrub's rate. */
+  /**
+   * Returns the total number of bytes that the scrub has read since the node started, as counted
+   * for its rate limit.
+   */
   public long bytes() {
     return bytes.get();
   }
 
-  /** The passes that have checked everything. */
+  /**
+   * Returns the number of scrub passes that have completed all their checks since the node started.
+   */
   public long passes() {
     return passes.get();
   }
 
-  /** How often damage was found, whether or not it is repaired. */
+  /**
+   * Returns how many times damage has been found since the node started, including damage that has
+   * been repaired.
+   */
   public long findings() {
     return findings.get();
   }
 
-  /** The damage that is not repaired yet, as sentences about the node. */
+  /**
+   * Returns descriptions of the damage that has not been repaired yet. Each description is written
+   * for an operator and has this node as its context, as in "Its WAL is damaged".
+   */
   public List<String> damage() {
     return List.copyOf(damage.values());
   }
 
   /**
-   * The groups whose replicas differ without a majority. This node's replica may be the sound one.
+   * Returns the names of the groups whose replicas have different data, without a majority for any
+   * version. This node's replica may be the correct one.
    */
   public List<String> disputed() {
     return List.copyOf(disputed);
   }
 
-  /** The part of the {@link #damage} that would keep the node from starting again. */
+  /**
+   * Returns the entry of {@link #damage} that concerns the write-ahead log, if there is such an
+   * entry. This damage would prevent the node from restarting.
+   */
   public Optional<String> walDamage() {
     return Optional.ofNullable(damage.get(WAL));
   }
 
-  /** The directories with outvoted files that the node keeps until they are released. */
+  /**
+   * Returns the directories of the quarantined databases whose data differed from the majority of
+   * their group. The node keeps these directories until an operator, or the erasure of deleted
+   * data, releases them.
+   */
   public List<String> outvoted() {
     return outvoted;
   }
 
-  /** What to change, while passes do not end within their interval. */
+  /**
+   * Returns advice for the operator if scrub passes do not finish within their interval, and empty
+   * otherwise.
+   */
   public Optional<String> late() {
     return late;
   }
@@ -100,7 +126,10 @@ public final class ScrubStatus implements Extension {
     disputed.removeIf(groups);
   }
 
-  /** Records that the replicas of a group differ, and returns whether that is new. */
+  /**
+   * Records that the replicas of a group differ without a majority. Returns true if this was not
+   * already recorded.
+   */
   boolean dispute(String group) {
     var isNew = disputed.add(group);
     if (isNew) {
@@ -109,7 +138,11 @@ public final class ScrubStatus implements Extension {
     return isNew;
   }
 
-  /** Replaces what is known about a subject, and returns whether its damage is new. */
+  /**
+   * Sets the description of the damage for a part of the node, such as {@link #WAL}, or clears the
+   * description if {@code problem} is empty. Returns true if the part is damaged now and was not
+   * recorded as damaged before.
+   */
   boolean update(String subject, Optional<String> problem) {
     if (problem.isEmpty()) {
       damage.remove(subject);

@@ -24,18 +24,26 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Compares one span of keys of this node's replica with the other replicas. All replicas pin a read
- * handle. A majority then reads the span at the newest of the pinned batches, and the rest only if
- * that does not confirm this replica.
+ * Compares one <em>span</em> (a range of keys of limited size) of this node's replica with the
+ * other replicas of its group, for the {@link Scrub}.
  *
- * <p>For example, three replicas pin the batches 70, 72 and 71. The first one, on this node, waits
- * for batch 72, and asks only the second for its digest. If the two are equal, the third reads
- * nothing.
+ * <p>Writes continue during the comparison, so the replicas must agree on a batch of writes as of
+ * which they compare their data. First, each replica <em>pins</em> a read handle, which is a
+ * snapshot of its database that also records the batches stored afterward. Then a majority of the
+ * replicas computes a digest of the span as of the newest pinned batch. The remaining replicas are
+ * asked only if these digests do not confirm this node's replica.
  *
- * <p>A missing answer never counts as a difference, because a replica that is outvoted is replaced.
+ * <p>For example, three replicas pin the batches 70, 72 and 71. The first replica, which is on this
+ * node, waits for batch 72 and asks only the second replica for its digest. If the two digests are
+ * equal, the third replica reads nothing.
  *
- * @param handle of this node's replica, which records the batches that follow it
+ * <p>A missing answer never counts as a difference, because a replica whose data differs from the
+ * majority is discarded and copied again from another node.
+ *
+ * @param handle the pinned read handle of this node's replica
  * @param others the other peers of the group
+ * @param from the first key of the span
+ * @param maxBytes the approximate size of the span
  */
 record SpanComparison(
     ReplicaComparison node,
@@ -44,12 +52,16 @@ record SpanComparison(
     List<PeerId> others,
     Bytes from,
     int maxBytes) {
-  /** How long a span waits for a replica that it may not need. */
+  /**
+   * How long the comparison waits for the reply of a replica when it may be able to proceed without
+   * that replica.
+   */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   CompletableFuture<Span> run() {
     var pinning = node.ask(others, node.pinService(), peer -> new Pin(group, peer));
-    // A replica whose store is stalled must not delay each span until the timeout.
+    // Wait for a majority, and then only briefly for the other replicas, so that a replica with a
+    // stalled store does not delay every span until the request times out.
     return replies(pinning, some -> 2 * (some.size() + 1) > replicas())
         .thenCompose(majority -> repliesWithinGrace(pinning))
         .thenCompose(this::readAtOneBatch);
@@ -66,9 +78,11 @@ record SpanComparison(
           new Span(
               isEmpty ? ComparisonResult.SOUND : ComparisonResult.UNKNOWN, 0, Optional.empty()));
     }
-    // A replica that awaits its copy, or is from before a recovery, has no say.
+    // Ignore replicas with a different group id. Such a replica is either still waiting for its
+    // copy of the data, or has data from before a recovery of the group.
     pins.values().removeIf(pin -> pin.groupId() != handle.group().value());
-    // A read handle can move forward through its recorded batches, but not back.
+    // Compare at the newest pinned batch, because a read handle can move forward through the
+    // batches that it has recorded, but not backward.
     var batch =
         pins.values().stream().mapToLong(Pinned::lastBatch).reduce(handle.lastBatch(), Math::max);
     Function<PeerId, Read> request =
@@ -80,7 +94,11 @@ record SpanComparison(
   }
 
   /**
-   * @param calls to the replicas that were asked first
+   * Determines the result for the span. If the replicas that were asked first do not confirm this
+   * node's digest within {@link #GRACE}, the remaining replicas are asked too. Otherwise, the
+   * remaining replicas are only told to close their read handles.
+   *
+   * @param calls the pending answers of the replicas that were asked first
    */
   private CompletableFuture<Span> judge(
       Digest own,
@@ -90,7 +108,8 @@ record SpanComparison(
     var rest = pins.keySet().stream().filter(peer -> !calls.containsKey(peer)).toList();
     Predicate<Collection<Answer<Digest>>> confirm =
         some -> verdict(own, some) == ComparisonResult.SOUND;
-    // This node may have to read as much for each of the others.
+    // Count the span once for each replica, because this node may have to read the same amount for
+    // the comparisons that each of the other nodes runs.
     var cost = own.cost() * (pins.size() + 1);
     return repliesWithinGrace(calls)
         .thenCompose(
@@ -101,7 +120,8 @@ record SpanComparison(
               } else {
                 all.putAll(answers(rest, pins, request));
               }
-              // A follower that lags would delay each span until the timeout.
+              // Stop waiting as soon as this replica is confirmed, because a lagging follower would
+              // otherwise delay every span until the request times out.
               return replies(all, confirm);
             })
         .thenApply(all -> new Span(verdict(own, all.values()), cost, own.nextKey()));
@@ -114,8 +134,10 @@ record SpanComparison(
   }
 
   /**
-   * The fewest other replicas whose votes can confirm this one. Those with the newest batches have
-   * the least to wait for, and equal ones share the work.
+   * Selects the smallest set of other replicas whose votes can confirm this node's replica.
+   * Unconfirmed copies are excluded, because they have no vote. Replicas with the newest batches
+   * are preferred, because they have the least to wait for, and ties are broken at random to spread
+   * the work.
    */
   static List<PeerId> askedFirst(Map<PeerId, Pinned> pins, int replicas, boolean isOwnCopy) {
     var others = new ArrayList<>(pins.keySet());
@@ -137,7 +159,10 @@ record SpanComparison(
     return calls;
   }
 
-  /** The replies that arrive within {@link #GRACE}. The other calls go on. */
+  /**
+   * Returns the successful replies that arrive within {@link #GRACE}. Calls that are still pending
+   * after that time are not canceled.
+   */
   private <R> CompletableFuture<Map<PeerId, R>> repliesWithinGrace(
       Map<PeerId, CompletableFuture<R>> calls) {
     return node.clock()
@@ -145,7 +170,10 @@ record SpanComparison(
         .exceptionally(timeout -> repliesSoFar(calls));
   }
 
-  /** Completes with the replies when they are enough, or when all calls have ended. */
+  /**
+   * Returns a future that completes with the successful replies received so far, as soon as they
+   * satisfy {@code areEnough} or all calls have completed or failed.
+   */
   static <R> CompletableFuture<Map<PeerId, R>> replies(
       Map<PeerId, CompletableFuture<R>> calls, Predicate<Collection<R>> areEnough) {
     var result = new CompletableFuture<Map<PeerId, R>>();

@@ -14,11 +14,16 @@ import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 
 /**
- * Reads the files of a replica's RocksDB, past its cache, and compares them with the checksums that
- * RocksDB recorded when it wrote them. Damage stops the replica, as it does when a read finds it,
- * and fails the scan.
+ * Verifies the tables (SST files) of one replica's RocksDB database for the {@link Scrub}. The scan
+ * reads each table, bypassing RocksDB's cache, and compares its checksum with the checksum that
+ * RocksDB recorded when it wrote the table.
  *
- * <p>It reads the newest table first, so new tables can't keep interrupted scans from ending.
+ * <p>A corrupt table stops the replica, just as if an ordinary read had found the corruption, and
+ * makes the scan throw. {@link #damage} is therefore always empty.
+ *
+ * <p>The tables are read from newest to oldest. A scan that is interrupted and resumed therefore
+ * ignores tables that were written in the meantime, which could otherwise prevent it from ever
+ * finishing.
  */
 final class TableScan implements FileScan {
   private static final int READ_BYTES = 256 * 1024;
@@ -30,10 +35,10 @@ final class TableScan implements FileScan {
   private long offset;
 
   /**
-   * Verifies the MANIFEST, and lists the tables. Blocks.
+   * Verifies RocksDB's MANIFEST file, and lists the tables to read. This constructor blocks.
    *
-   * @param lastTable it reads only the tables with a lower number
-   * @param onVerified gets the number of each table that it has passed
+   * @param lastTable only tables with a lower file number are read
+   * @param onVerified called with the file number of each table that the scan has finished with
    */
   TableScan(Replica replica, long lastTable, LongConsumer onVerified) {
     this.files = replica.files();
@@ -62,7 +67,8 @@ final class TableScan implements FileScan {
     offset += piece.size();
     if (piece.size() < READ_BYTES) {
       if (offset != table.size() || (int) checksum.getValue() != table.checksum()) {
-        // A compaction may have deleted the table, which only the replica can tell from damage.
+        // Let the replica verify the table. The mismatch may only mean that a compaction has
+        // deleted the table, and only the replica can distinguish that from corruption.
         files.verify(table);
       }
       onVerified.accept(numberOf(unread.remove()));

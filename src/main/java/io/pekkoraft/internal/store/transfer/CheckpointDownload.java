@@ -25,27 +25,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies a replica from another node, because its own data is older than the log that its leader
- * still has.
+ * Copies the data of an event store replica from another node. A replica needs such a copy if its
+ * own data is older than the oldest log entry that its leader still has. The leader then offers a
+ * Raft snapshot, which the replica's peer can install only once the replica has the data up to the
+ * snapshot's batch of writes.
  *
- * <p>A large replica takes an hour, in which the group may write tens of GB and change its leader.
- * No two replicas have the same files, so the download keeps one <em>source</em>, whether or not
- * that peer leads. It fetches the files of a checkpoint, switches the replica to them, and then
- * pulls the batches that the source has retained since. Example: the checkpoint has batch 900.
- * After the switch, the leader offers its snapshot of batch 5 000. When the download has pulled
- * that many, the peer installs the snapshot, and goes on with the log.
+ * <p>Copying a large replica can take an hour, during which the group may write tens of GB and
+ * change its leader. No two replicas have identical files, so the download stays with one
+ * <em>source</em> peer, whether or not that peer is still the leader. It fetches the files of a
+ * <em>checkpoint</em> (a consistent snapshot of the source's database files), switches the replica
+ * to these files, and then pulls the batches that the source has retained since the checkpoint.
  *
- * <p>After any failure, the download opens its checkpoint again, and continues from what is on the
- * disk, exactly as it does after a restart. {@link DownloadState} has the states and transitions,
- * and {@link DownloadTimeout} has the rule for all waits. Only {@link ReplicaCopyQueue} calls this
- * class.
+ * <p>For example, the checkpoint includes batch 900. After the switch, the leader offers its
+ * snapshot of batch 5,000. Once the download has pulled the batches up to 5,000, the peer installs
+ * the snapshot and continues with the Raft log.
+ *
+ * <p>After any failure, the download opens its checkpoint again and continues from the data that is
+ * already on disk, exactly as it does after a restart. {@link DownloadState} defines the states and
+ * transitions, and {@link DownloadTimeout} defines the timeouts. Only {@link ReplicaCopyQueue}
+ * calls this class. That queue lets the downloads of a node run one at a time, and the download
+ * that is allowed to run <em>has the turn</em>.
  */
 final class CheckpointDownload {
   private static final int PAGE_BYTES = 512 << 10;
   private static final long MIB = 1 << 20;
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointDownload.class);
 
-  /** What all downloads of a node share. */
+  /** The dependencies that all downloads of a node share. */
   record Setup(
       NodeStore store,
       CheckpointService checkpoints,
@@ -53,10 +59,18 @@ final class CheckpointDownload {
       Throttle throttle,
       SystemClock clock) {}
 
-  /** The peer needs at least {@code batch}. */
+  /**
+   * A request from the local peer, which needs the data up to at least {@code batch} to install the
+   * snapshot that {@code leader} has offered.
+   */
   private record Request(PeerId leader, long batch) {}
 
-  /** The first failure since the download last advanced, with the reason of the latest one. */
+  /**
+   * A series of failures during which the download has made no progress.
+   *
+   * @param sinceNanos the time of the first failure
+   * @param reason the reason for the latest failure
+   */
   private record Failure(long sinceNanos, String reason) {}
 
   private record Shortage(long sinceNanos, long requiredBytes) {}
@@ -72,22 +86,34 @@ final class CheckpointDownload {
   private long pauseEndNanos;
   private Optional<Failure> failure = Optional.empty();
 
-  /** The checkpoint that was opened last, also before a restart. */
+  /**
+   * The checkpoint that was opened most recently. After a restart, it is restored from the
+   * unfinished copy on disk.
+   */
   private Optional<RemoteCheckpoint> source = Optional.empty();
 
-  /** The most bytes of that checkpoint that the disk has had. */
+  /**
+   * The highest number of bytes of the current checkpoint that have been on the local disk so far.
+   */
   private long copiedBytes;
 
-  /** What another source would have to send again. After a restart, all of it is assumed. */
+  /**
+   * The number of bytes that would have to be fetched again if the download switched to another
+   * source. This determines how long the download waits for a failing source. After a restart, the
+   * size of the whole checkpoint is assumed.
+   */
   private long bytesAtStake;
 
-  /** Valid in the state {@code OPENING}. */
+  /** The pending request to open a checkpoint. Valid only in the state {@code OPENING}. */
   private CompletableFuture<RemoteCheckpoint> opening;
 
-  /** Valid in the state {@code FETCHING}. */
+  /** Fetches the files of the checkpoint. Valid only in the state {@code FETCHING}. */
   private FileFetcher files;
 
-  /** Valid in the state {@code WAITING_FOR_SPACE}. */
+  /**
+   * When the disk was found to be too small, and how much free space the copy needs. Valid only in
+   * the state {@code WAITING_FOR_SPACE}.
+   */
   private Shortage shortage;
 
   /** The pending request for batches, in the states {@code CATCHING_UP} and {@code STANDING_BY}. */
@@ -101,7 +127,10 @@ final class CheckpointDownload {
     this.pauseEndNanos = now();
   }
 
-  /** The only place that changes the state. */
+  /**
+   * Performs the state transition for an event, and discards any pending request for batches. No
+   * other method changes {@link #state}.
+   */
   private void on(Event event) {
     state = state.after(event);
     pull = Optional.empty();
@@ -115,13 +144,20 @@ final class CheckpointDownload {
     return now() - sinceNanos > duration.toNanos();
   }
 
-  /** The peer calls this for each snapshot that a leader offers. */
+  /**
+   * Records that the local peer needs the data up to {@code batch}. This method is called for each
+   * snapshot that a leader offers to the peer.
+   *
+   * <p>If the offers resume after an unusually long pause, this node was probably cut off from the
+   * network. A pending request to the source is then treated as lost, and is retried.
+   */
   void request(PeerId leader, long batch) {
     var wasCutOff = replyTimeout.endsSilence(Duration.ofNanos(now() - requestedNanos));
     if (wasCutOff && awaitsReply()) {
       on(Event.INTERRUPTED);
     } else if (state == DownloadState.STANDING_BY) {
-      pauseEndNanos = now(); // A source that was slightly behind has probably caught up.
+      // Retry at once, because a source that was slightly behind has probably caught up by now.
+      pauseEndNanos = now();
     }
     request = Optional.of(new Request(leader, batch));
     requestedNanos = now();
@@ -136,29 +172,44 @@ final class CheckpointDownload {
     };
   }
 
-  /** Whether the other downloads have to wait for this one. */
+  /**
+   * Returns true if this download has the turn and is not stalled, so that the node's other
+   * downloads must wait.
+   */
   boolean isBusy() {
     return state.hasTurn() && problem().isEmpty();
   }
 
-  /** Whether this download is trying to advance, but has failed for so long that others may run. */
+  /**
+   * Returns true if this download is trying to make progress, but has been failing for so long that
+   * other downloads may run.
+   */
   boolean isStalled() {
     return state.hasTurn() && problem().isPresent();
   }
 
-  /** The peer of the last checkpoint, or else the leader; empty until the download is requested. */
+  /**
+   * Returns the peer whose checkpoint was opened most recently, or the leader if no checkpoint has
+   * been opened yet. The result is empty until the local peer has requested the download.
+   */
   Optional<PeerId> sourcePeer() {
     return request.map(it -> source.map(opened -> opened.manifest().peer()).orElse(it.leader()));
   }
 
-  /** The reason of a failure that has outlasted the shortest timeout. */
+  /**
+   * Returns the reason for the latest failure if the download has been failing for longer than
+   * {@link DownloadTimeout#MIN}, and empty otherwise.
+   */
   private Optional<String> problem() {
     return failure
         .filter(it -> hasPassed(DownloadTimeout.MIN, it.sinceNanos()))
         .map(Failure::reason);
   }
 
-  /** Empty when the download has caught up with its source, or is not wanted. */
+  /**
+   * Returns the progress of the copy. The result is empty if the download has caught up with its
+   * source, or if the local peer has not requested the download.
+   */
   Optional<CopyProgress> progress() {
     if (state == DownloadState.STANDING_BY || request.isEmpty()) {
       return Optional.empty();
@@ -168,7 +219,10 @@ final class CheckpointDownload {
   }
 
   /**
-   * @param isTurnFree whether no other download is busy
+   * Performs the next step of the download, and returns when the following step is due. Returns
+   * {@code Next.END} if the download is no longer needed.
+   *
+   * @param isTurnFree true if no other download on this node is {@linkplain #isBusy busy}
    */
   Next step(boolean isTurnFree) {
     try {
@@ -206,11 +260,15 @@ final class CheckpointDownload {
   }
 
   /**
-   * @param position empty while the peer does not run
+   * Returns true if the download is no longer needed. That is normally the case once the local peer
+   * has not repeated its request for some time. The download waits longer if the replica does not
+   * have the requested data yet.
+   *
+   * @param position the replica's last stored batch, or empty while the local peer is not running
    */
   private boolean isSuperfluous(Optional<BatchPosition> position) {
     if ((position.isEmpty() || request.isEmpty()) && replica.unfinishedCopy().isEmpty()) {
-      return true; // The replica was removed, or there is nothing to resume.
+      return true; // The replica has been removed, or there is no unfinished copy to resume.
     }
     var isSatisfied = position.filter(this::satisfiesRequest).isPresent();
     return hasPassed(isSatisfied ? DownloadTimeout.MIN : DownloadTimeout.MAX, requestedNanos);
@@ -235,7 +293,9 @@ final class CheckpointDownload {
     }
     on(Event.TURN_GRANTED);
     var leader = request.orElseThrow().leader();
-    // An erasure discards an unfinished copy that has deleted data, so its checkpoint has too.
+    // Reopen the earlier checkpoint only if its unfinished copy still exists. An erasure discards
+    // an unfinished copy that contains deleted data, and the checkpoint of that copy contains the
+    // same data.
     var earlier = replica.unfinishedCopy();
     if (earlier.isEmpty()) {
       opening = openAt(leader, Optional.empty());
@@ -250,9 +310,10 @@ final class CheckpointDownload {
   }
 
   /**
-   * Turns to the leader if the former source is still failing when its timeout expires. The group
-   * may have no quorum without this download, so a request may outlast that timeout by only one
-   * retry interval.
+   * Returns the checkpoint opened at the former source, or opens a checkpoint at the leader if the
+   * former source is still failing when its timeout expires. The group may have no quorum until
+   * this download completes, so a pending request to the former source may exceed that timeout by
+   * only one retry interval.
    */
   private CompletableFuture<RemoteCheckpoint> orAtLeaderAfterTimeout(
       CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {
@@ -273,7 +334,7 @@ final class CheckpointDownload {
     return setup.checkpoints().open(open, setup.nodeOf().apply(peer), replyTimeout);
   }
 
-  /** The time at which the download gives up a source that keeps failing. */
+  /** Returns the time at which the download abandons a source that keeps failing. */
   private long sourceDeadlineNanos() {
     return failure.orElseThrow().sinceNanos() + DownloadTimeout.of(bytesAtStake).toNanos();
   }
@@ -309,7 +370,10 @@ final class CheckpointDownload {
     return Next.NOW;
   }
 
-  /** Closes the checkpoint, and deletes the unfinished files. A further attempt asks the leader. */
+  /**
+   * Closes the checkpoint at the source, and deletes the partially copied files. The next attempt
+   * opens a new checkpoint at the leader.
+   */
   private void abandonSource() {
     source.ifPresent(RemoteCheckpoint::close);
     replica.discardCopy();
@@ -341,7 +405,11 @@ final class CheckpointDownload {
     return pause(setup.throttle().pauseAfter(bytes));
   }
 
-  /** The source must not retain its writes until an operator has enlarged this disk. */
+  /**
+   * Suspends the download because the missing files do not fit on the local disk. The checkpoint is
+   * closed, because the source would otherwise have to retain all its new writes until an operator
+   * has enlarged this disk.
+   */
   private Next stopForSpace(long lackingBytes) {
     source.ifPresent(RemoteCheckpoint::close);
     shortage = new Shortage(now(), files.missingBytes());
@@ -364,7 +432,7 @@ final class CheckpointDownload {
     return Next.NOW;
   }
 
-  // Pulling the later batches.
+  // Pulling the batches that were written after the checkpoint.
 
   private Next pullBatches(BatchPosition own) {
     if (state == DownloadState.STANDING_BY && satisfiesRequest(own)) {
@@ -388,12 +456,17 @@ final class CheckpointDownload {
     if (page.batches().isEmpty()) {
       return satisfiesRequest(own) ? Next.NOW : awaitSource();
     }
-    replica.catchUp(current.after(), page); // Does nothing if the log has brought them meanwhile.
+    // Does nothing if the Raft log has delivered these batches in the meantime.
+    replica.catchUp(current.after(), page);
     failure = Optional.empty();
     return Next.NOW;
   }
 
-  /** The source may be cut off from its leader, or have left the group. */
+  /**
+   * Waits for a source that does not yet have the batches that the local peer needs, and abandons
+   * the source when its timeout expires. The source may never catch up, because it may be cut off
+   * from its leader or may have left the group.
+   */
   private Next awaitSource() {
     noteFailure(
         "its source has not applied the batches that the leader's snapshot includes", now());
@@ -408,9 +481,11 @@ final class CheckpointDownload {
 
   private Next retryAfter(RuntimeException cause) {
     if (request.isEmpty()) {
-      return Next.after(DownloadTimeout.MIN); // The disk has failed, which the peer reports.
+      // The local disk has failed. The peer reports that failure itself.
+      return Next.after(DownloadTimeout.MIN);
     }
-    // A source that has not answered in time has been silent for a while already.
+    // If a request has timed out, date the failure back, because the source has already been
+    // unresponsive for at least the minimum reply timeout.
     var isSilent = ExceptionCauses.unwrapped(cause) instanceof TimeoutException;
     reportFailure(
         ExceptionCauses.reasonOf(cause), now() - (isSilent ? ReplyTimeout.MIN.toNanos() : 0));

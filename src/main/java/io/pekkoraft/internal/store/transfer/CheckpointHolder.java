@@ -17,14 +17,21 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
- * Answers the readers of this node's checkpoints. It deletes a checkpoint that can no longer serve
- * its reader, who then opens another one. Thread-safe; the methods block on the disk.
+ * Handles the requests that {@link CheckpointService} receives for the checkpoints on this node. A
+ * checkpoint consists of the files of a replica's database as of one batch of writes. Its reader is
+ * either a node that copies the replica, or a backup.
+ *
+ * <p>Each use of a checkpoint renews its lease (see {@link CheckpointLeases}). If a checkpoint can
+ * no longer serve its reader, for example because one of its files is corrupt, this class deletes
+ * the checkpoint, and the reader then opens a new one.
+ *
+ * <p>This class is thread-safe. Its methods block on disk I/O.
  */
 final class CheckpointHolder {
   private final NodeStore store;
   private final Consumer<Consumer<CheckpointLeases>> withLeases;
 
-  /** Names a checkpoint among those of all nodes. */
+  /** Identifies a checkpoint uniquely across all nodes. */
   record Handle(String group, PeerId peer, long id, Purpose purpose) {
     static Handle of(Checkpoint checkpoint) {
       return new Handle(
@@ -33,7 +40,10 @@ final class CheckpointHolder {
   }
 
   /**
-   * @param earlier the id of a checkpoint to continue with, if it still exists
+   * A request to open a checkpoint of the replica that belongs to {@code peer}.
+   *
+   * @param earlier the id of a checkpoint that the reader opened before and wants to continue with.
+   *     If the id is empty, or that checkpoint no longer exists, a new checkpoint is created
    */
   record Open(String group, PeerId peer, Purpose purpose, Optional<Long> earlier) {}
 
@@ -44,7 +54,9 @@ final class CheckpointHolder {
   record Mismatch(Handle checkpoint, String file) {}
 
   /**
-   * @param withLeases runs an action in the actor that owns the leases
+   * Creates the holder for the checkpoints of all replicas in {@code store}.
+   *
+   * @param withLeases runs an action in the actor that owns the {@link CheckpointLeases}
    */
   CheckpointHolder(NodeStore store, Consumer<Consumer<CheckpointLeases>> withLeases) {
     this.store = store;
@@ -59,7 +71,8 @@ final class CheckpointHolder {
       return earlier.get();
     }
     var created = replica.createCheckpoint(request.purpose());
-    // If the reply is lost, no reader will ever close it.
+    // Start with the short lease, because if the reply is lost, no reader will ever close the new
+    // checkpoint.
     withLeases.accept(it -> it.extend(Handle.of(created), CheckpointLeases.SHORT));
     return created;
   }
@@ -100,7 +113,11 @@ final class CheckpointHolder {
     return content.size() == content.array().length ? content.array() : content.toArray();
   }
 
-  /** A copy stays with its source, so it would ask for a bad sector for ever. */
+  /**
+   * Reads part of a checkpoint file, and deletes the checkpoint if the read fails. A replica copy
+   * keeps retrying with the same checkpoint, so it would otherwise request an unreadable disk
+   * sector forever.
+   */
   private Bytes read(Handle handle, StoredFile file, long offset, int length) {
     try {
       return replicaOf(handle).readCheckpoint(handle.id(), file.name(), offset, length);
@@ -112,10 +129,17 @@ final class CheckpointHolder {
 
   private void giveUp(Handle handle, StoredFile file) {
     close(handle);
-    replicaOf(handle).files().verify(file); // The replica shares its tables with the checkpoint.
+    // The replica may share the corrupt table file, so verify it there too.
+    replicaOf(handle).files().verify(file);
   }
 
-  /** An empty page means that the replica has applied no later batch. */
+  /**
+   * Returns a page of the batches that the replica has applied after the requested position. An
+   * empty page means that the replica has applied no later batch.
+   *
+   * @throws IllegalStateException if the checkpoint no longer exists, or the replica has not
+   *     retained the requested batches
+   */
   RetainedBatches.Page batchesAfter(ReadBatches request) {
     var handle = request.checkpoint();
     use(handle);
@@ -128,7 +152,8 @@ final class CheckpointHolder {
           "the writes since the checkpoint were not retained. If this repeats, enlarge the disk of"
               + " that node, or raise pekko-raft.event-store.copy-rate");
     }
-    // A very large batch may fit into a message only if it is alone.
+    // Leave out the last batch if it makes the page much too large, because a very large batch may
+    // fit into a message only on its own.
     var earlier = page.batches().subList(0, Math.max(0, page.batches().size() - 1));
     var isTooLarge = !earlier.isEmpty() && bytesOf(page) > request.maxBytes() * 3L / 2;
     return isTooLarge
@@ -140,7 +165,11 @@ final class CheckpointHolder {
     return page.batches().stream().mapToLong(Mutations::size).sum();
   }
 
-  /** The reader's own disk or the network may be at fault, so only this node's reading counts. */
+  /**
+   * Handles a reader's report that a file has a wrong checksum. The reader's own disk or the
+   * network may be at fault, so this method reads the file again locally, and deletes the
+   * checkpoint only if that check fails too.
+   */
   void checkMismatch(Mismatch report) {
     var handle = report.checkpoint();
     var file = use(handle).file(report.file()).orElseThrow();

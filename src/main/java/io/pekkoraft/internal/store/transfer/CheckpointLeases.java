@@ -17,32 +17,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the checkpoints of this node that their readers no longer use. A reader may die at any
- * time, and its checkpoint keeps replaced files and all later batches on the disk. A checkpoint
- * that has survived a restart begins with a new lease.
+ * A background job that deletes the checkpoints on this node that their readers have stopped using.
+ * A checkpoint consists of the files of a replica's database as of one batch of writes, and is read
+ * by a backup or by a node that copies the replica.
  *
- * <p>A checkpoint in use is deleted too if its replaced files fill the disk. A full node stops
- * writing, but its compactions go on, and beside a checkpoint they can double a replica's size.
+ * <p>While a checkpoint exists, it keeps files on disk that compactions have replaced, and the
+ * replica retains all later batches. A reader may crash at any time without closing its checkpoint.
+ * Each checkpoint therefore has a lease, which the reader's requests renew, and is deleted when the
+ * lease expires. A checkpoint that has survived a restart of the node starts with a new lease.
+ *
+ * <p>A checkpoint that is still in use is also deleted if the disk is nearly full and the
+ * checkpoint keeps more than {@link #MAX_REPLACED_BYTES} of replaced files. A node with a full disk
+ * stops accepting writes, but its compactions continue, and together with a checkpoint they can
+ * double the disk usage of a replica.
  */
 final class CheckpointLeases implements BackgroundJob {
   static final Duration SHORT = Duration.ofSeconds(60);
 
-  /** Long enough for the restart of a node that receives a copy. */
+  /**
+   * The lease duration of a checkpoint for a replica copy. It is long enough for the receiving node
+   * to restart and then resume the copy.
+   */
   static final Duration LONG = Duration.ofMinutes(15);
 
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointLeases.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
-  /** While there are checkpoints. A compaction can use up the disk's reserve within seconds. */
+  /**
+   * The interval between checks while there are leases. It is short because a compaction can use up
+   * the disk's reserved free space within seconds.
+   */
   private static final Duration BUSY_CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  /** Comes out of the reserve, so that a full node can still be backed up, and hand over. */
+  /**
+   * The maximum size of the replaced files that a checkpoint may keep while the disk is nearly
+   * full. This allowance comes out of the reserved free space, so that a full node can still be
+   * backed up and can still send its replicas to other nodes.
+   */
   static final int MAX_REPLACED_BYTES = 64 << 20;
 
   private final NodeStore store;
   private final SystemClock clock;
 
-  /** An entry stays for some time after its checkpoint is gone. */
+  /**
+   * The lease of each checkpoint. An entry is removed only {@link #LONG} after its lease has
+   * expired, so it outlives its checkpoint.
+   */
   private final Map<Handle, Lease> leases = new HashMap<>();
 
   private record Lease(long renewedNanos, Duration duration) {
@@ -60,12 +80,15 @@ final class CheckpointLeases implements BackgroundJob {
     return purpose == Purpose.COPY ? LONG : SHORT;
   }
 
-  /** Keeps a checkpoint for a time from now on. */
+  /** Renews the lease of a checkpoint, so that it expires {@code duration} from now. */
   void extend(Handle checkpoint, Duration duration) {
     leases.put(checkpoint, new Lease(clock.nanoTime(), duration));
   }
 
-  /** Lets a lease expire this long after its last renewal, unless it is renewed again. */
+  /**
+   * Makes the lease of a checkpoint expire {@code duration} after its last renewal, unless the
+   * lease is already shorter. The next renewal overrides this change.
+   */
   void shorten(Handle checkpoint, Duration duration) {
     var lease = leases.getOrDefault(checkpoint, new Lease(clock.nanoTime(), LONG));
     if (duration.compareTo(lease.duration()) < 0) {
@@ -102,7 +125,10 @@ final class CheckpointLeases implements BackgroundJob {
     }
   }
 
-  /** The size of the files that only the checkpoint still has. */
+  /**
+   * Returns the total size of the checkpoint's files that are not current table files of the
+   * replica. These files stay on disk only because of the checkpoint.
+   */
   private static long replacedBytes(Replica replica, Checkpoint checkpoint) {
     var live = Set.copyOf(replica.files().tables());
     return checkpoint.files().stream()

@@ -31,19 +31,34 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Opens checkpoints on any node, and serves those of this node. Copies and backups both read
- * through it: first the files of a checkpoint, and then the batches that its replica has applied
- * since. Each request names all that it needs, so it can be repeated. Thread-safe, and never
- * blocks.
+ * Opens and reads checkpoints on any node, and serves the checkpoints of this node to other nodes.
+ * A checkpoint consists of the files of an event store replica's database as of one batch of
+ * writes.
+ *
+ * <p>Both replica copies and backups read through this service. They first read the files of a
+ * checkpoint, and then the batches that the replica has applied since the checkpoint was created.
+ * Each request is self-contained, so it can be retried. {@link CheckpointHolder} handles the
+ * requests on the serving node.
+ *
+ * <p>This class is thread-safe and never blocks.
  */
 public final class CheckpointService {
-  /** The most bytes of a file that one request reads. They fit into the smallest frame. */
+  /**
+   * The maximum number of bytes of a file that one request reads. A reply of this size fits into a
+   * network frame even with the smallest allowed frame size.
+   */
   public static final int READ_BYTES = 960 << 10;
 
-  /** A checkpoint for a backup is deleted when it has had no request for this long. */
+  /**
+   * The lease duration of a checkpoint for a backup. The checkpoint is deleted when it has received
+   * no request for this long.
+   */
   public static final Duration LEASE = CheckpointLeases.SHORT;
 
-  /** To open a checkpoint, the holder flushes the replica, and links all of its files. */
+  /**
+   * The timeout of each request. It is long because the serving node must flush the replica and
+   * hard-link all of its files in order to create a checkpoint.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Network network;
@@ -56,14 +71,23 @@ public final class CheckpointService {
   private final Endpoint<Handle, Empty> renewal;
   private final Endpoint<Handle, Empty> closing;
 
-  /** Connects the nodes. The simulation of a single group has no {@link RaftNode}. */
+  /**
+   * Carries the service's requests between nodes. This is an interface because the simulation of a
+   * single group has no {@link RaftNode}.
+   */
   public interface Network {
-    /** Begins to answer one kind of request, and returns the way to send it. */
+    /**
+     * Registers the handler for one kind of request on this node, and returns an endpoint for
+     * sending such requests to any node.
+     */
     <Q, R> Endpoint<Q, R> serve(
         String name, Class<Q> request, Class<R> reply, Function<Q, CompletionStage<R>> handler);
   }
 
-  /** Gives up on a reply before {@link #TIMEOUT}. */
+  /**
+   * An additional timeout, with which a reader can stop waiting for a reply before {@link #TIMEOUT}
+   * has expired.
+   */
   interface Limit {
     Limit NONE = new Limit() {};
 
@@ -72,13 +96,18 @@ public final class CheckpointService {
     }
   }
 
-  /** See {@link TypedService#call}. */
+  /**
+   * Sends one kind of request to a node, or to this node if the address is empty. See {@link
+   * TypedService#call}.
+   */
   public interface Endpoint<Q, R> {
     CompletableFuture<R> call(Optional<Address> node, Q request, Duration timeout);
   }
 
   /**
-   * @param store empty on a node without a data directory
+   * Creates the service, and starts to answer requests on this node.
+   *
+   * @param store the replicas of this node, or empty if the node has no data directory
    */
   public CheckpointService(ActorSystem<?> system, Network network, Optional<NodeStore> store) {
     this(network, RaftDispatchers.blocking(system), store.map(own -> startHolder(system, own)));
@@ -102,7 +131,9 @@ public final class CheckpointService {
   }
 
   /**
-   * @param node empty without a cluster
+   * Returns a network that sends requests through a {@link TypedService}.
+   *
+   * @param node this node, or empty if there is no cluster
    */
   public static Network networkOf(Optional<RaftNode> node) {
     return new Network() {
@@ -153,10 +184,11 @@ public final class CheckpointService {
   }
 
   /**
-   * Makes a checkpoint of a replica for a backup. Writes go on meanwhile.
+   * Creates a checkpoint of a replica for a backup. The group continues to accept writes in the
+   * meantime.
    *
-   * @param group its number
-   * @param node that of {@code peer}; empty without a cluster
+   * @param group the number of the event group
+   * @param node the node on which {@code peer} runs, or empty if there is no cluster
    */
   public CompletableFuture<RemoteCheckpoint> open(int group, PeerId peer, Optional<Address> node) {
     var request = new Open(Placement.groupName(group), peer, Purpose.BACKUP, Optional.empty());
@@ -164,7 +196,10 @@ public final class CheckpointService {
   }
 
   /**
-   * @param limit of this request, and of each later one
+   * Opens a new or an earlier checkpoint on the given node, as {@code request} specifies.
+   *
+   * @param limit the additional timeout for this request, and for later reads of the checkpoint's
+   *     files and batches
    */
   CompletableFuture<RemoteCheckpoint> open(Open request, Optional<Address> node, Limit limit) {
     return limit
@@ -173,21 +208,26 @@ public final class CheckpointService {
   }
 
   /**
-   * Has a checkpoint of this node deleted once its reader has sent no request for this long. The
-   * next request restores the full lease, so the caller must repeat this call while it waits.
+   * Shortens the lease of a checkpoint on this node, so that the checkpoint is deleted once its
+   * reader has sent no request for {@code duration}. The reader's next request restores the full
+   * lease, so the caller must repeat this call for as long as it waits for the deletion.
    */
   public void shortenLease(Checkpoint own, Duration duration) {
     requireHolder().shortenLease(Handle.of(own), duration);
   }
 
-  /** A checkpoint that was opened earlier, and may be gone. */
+  /**
+   * Returns a reference to a checkpoint that was opened earlier. No request is sent, so the
+   * checkpoint may no longer exist.
+   */
   RemoteCheckpoint attach(Checkpoint manifest, Optional<Address> node) {
     return new RemoteCheckpoint(manifest, node, Limit.NONE);
   }
 
   /**
-   * A checkpoint that a node holds, as its reader sees it. Close it in any case. Each request
-   * renews its lease, and fails with the reason if it is gone.
+   * The reader's reference to a checkpoint on some node. Each request renews the checkpoint's
+   * lease. A read fails with an explanation if the checkpoint has been deleted. The reader must
+   * close the reference when it is done, even after a failure.
    */
   public final class RemoteCheckpoint implements AutoCloseable {
     private final Checkpoint manifest;
@@ -211,8 +251,8 @@ public final class CheckpointService {
     }
 
     /**
-     * Reads a file of the manifest. The caller must compare its checksum, and {@linkplain
-     * #reportMismatch report} a wrong one.
+     * Returns a reader for one of the files that the manifest lists. The caller must verify the
+     * file's checksum, and {@linkplain #reportMismatch report} a mismatch.
      */
     public FileReader reader(String file) {
       return new FileReader(
@@ -224,11 +264,12 @@ public final class CheckpointService {
     }
 
     /**
-     * The batches that follow a position, which is that of the checkpoint or a later one. The page
-     * is empty if the replica has applied none. Fails unless the digests show that they continue
-     * exactly this position.
+     * Reads a page of the batches that the replica has applied after a position. The page is empty
+     * if the replica has applied no later batch. The future fails, and the checkpoint is closed,
+     * unless the digests show that the batches continue exactly from this position.
      *
-     * @param maxBytes about the size of a full page; at most 512 KiB
+     * @param after the position of the checkpoint, or a later position
+     * @param maxBytes the approximate size of a full page, at most 512 KiB
      */
     public CompletableFuture<RetainedBatches.Page> batchesAfter(BatchPosition after, int maxBytes) {
       return limit
@@ -246,14 +287,18 @@ public final class CheckpointService {
     }
 
     /**
-     * Has the holder read a file again. If it is damaged there, the holder deletes the checkpoint,
-     * and quarantines its replica if that still uses the file.
+     * Reports that a file arrived with a wrong checksum, which makes the serving node read the file
+     * again. If the file is corrupt there too, that node deletes the checkpoint. It also
+     * quarantines (takes out of service) its replica if the replica still uses the file.
      */
     public CompletableFuture<?> reportMismatch(String file) {
       return reporting.call(node, new Mismatch(handle, file), TIMEOUT);
     }
 
-    /** Keeps a checkpoint that is not being read for another {@link #LEASE}. */
+    /**
+     * Renews the lease without reading, which keeps the checkpoint of a backup for another {@link
+     * #LEASE}.
+     */
     public void renew() {
       renewal.call(node, handle, TIMEOUT);
     }

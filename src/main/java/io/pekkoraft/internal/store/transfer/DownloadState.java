@@ -15,44 +15,68 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The states of a {@link CheckpointDownload}, and all transitions between them. A download without
- * failures passes through {@link #QUEUED}, {@link #OPENING}, {@link #FETCHING}, {@link
- * #CATCHING_UP} and {@link #STANDING_BY}. It can end in any state, once its peer no longer needs
- * it.
+ * The states of a {@link CheckpointDownload}, which copies a replica from another node (the
+ * source), and all transitions between these states.
+ *
+ * <p>A download without failures passes through {@link #QUEUED}, {@link #OPENING}, {@link
+ * #FETCHING}, {@link #CATCHING_UP} and {@link #STANDING_BY}. It can finish in any state, as soon as
+ * the local Raft peer no longer needs it. The downloads of a node run one at a time, and the
+ * download that is allowed to run is said to have the <em>turn</em>.
  */
 enum DownloadState {
-  /** Waits for a request of its peer, and for the end of the node's other downloads. */
+  /**
+   * The download waits until its peer requests it and no other download of the node has the turn.
+   */
   QUEUED,
-  /** Waits for the source to open a checkpoint. */
+  /** The download waits for the source to open a checkpoint. */
   OPENING,
-  /** Fetches the files of the checkpoint that the disk lacks. */
+  /** The download fetches those files of the checkpoint that are missing from the local disk. */
   FETCHING,
-  /** Pulls the batches after the checkpoint until the source has no more. */
+  /**
+   * The download fetches the batches that follow the checkpoint, until it has caught up with the
+   * source.
+   */
   CATCHING_UP,
-  /** Pulls only the batches that a snapshot needs. The next leader may offer a newer snapshot. */
+  /**
+   * The download has caught up, and fetches further batches only if the Raft snapshot that the
+   * leader offers requires them. This state exists because the next leader may offer a newer
+   * snapshot.
+   */
   STANDING_BY,
-  /** Was interrupted, and keeps its turn for the next attempt. */
+  /** The download was interrupted, and keeps its turn for the next attempt. */
   RETRYING,
-  /** Has closed its checkpoint, because the disk is too small for the missing files. */
+  /**
+   * The download has closed its checkpoint, because the local disk has too little free space for
+   * the missing files.
+   */
   WAITING_FOR_SPACE;
 
-  /** The causes of transitions. */
+  /** The events that cause transitions between the states. */
   enum Event {
-    /** No other download is running, or this one still has the turn. */
+    /** No other download is running, or this download still has the turn. */
     TURN_GRANTED,
     /** Another download is running. */
     TURN_REFUSED,
-    /** The checkpoint is newer than the replica. */
+    /** The checkpoint is newer than the local replica, so its files must be fetched. */
     FILES_MISSING,
-    /** The replica has all data of the checkpoint. */
+    /** The local replica has all the data of the checkpoint. */
     FILES_PRESENT,
-    /** The source has sent the last of its batches. */
+    /**
+     * The source has sent a page of batches that is less than half full, so it has few or no
+     * batches left.
+     */
     CAUGHT_UP,
     /** The missing files do not fit on the disk. */
     DISK_TOO_SMALL,
-    /** The disk has enough space now, or deletions may have made the source smaller. */
+    /**
+     * The disk now has enough space, or so much time has passed that deletions may have made the
+     * source replica smaller.
+     */
     SPACE_LIKELY,
-    /** A step has failed, a request was lost, or the source has stayed behind for too long. */
+    /**
+     * A step has failed, a request was lost, or the source has stayed behind the leader's snapshot
+     * for too long.
+     */
     INTERRUPTED,
     /** The peer is not running, or has not requested the download since the node started. */
     NOT_REQUESTED
@@ -75,9 +99,9 @@ enum DownloadState {
           new Transition(EnumSet.allOf(DownloadState.class), NOT_REQUESTED, QUEUED));
 
   /**
-   * Returns the state that follows this one.
+   * Returns the state that follows this state when {@code event} occurs.
    *
-   * @throws IllegalStateException if the event can't occur in this state
+   * @throws IllegalStateException if the event cannot occur in this state
    */
   DownloadState after(Event event) {
     return TRANSITIONS.stream()
@@ -88,7 +112,10 @@ enum DownloadState {
             () -> new IllegalStateException("the state " + this + " has no event " + event));
   }
 
-  /** Whether a download in this state has the turn, so that the node's other downloads wait. */
+  /**
+   * Returns true if a download in this state has the turn, which means that the node's other
+   * downloads wait for it.
+   */
   boolean hasTurn() {
     return switch (this) {
       case OPENING, FETCHING, CATCHING_UP, RETRYING -> true;

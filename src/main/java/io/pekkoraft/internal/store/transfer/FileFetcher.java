@@ -10,20 +10,24 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Fetches the files that an unfinished copy lacks, one after the other. Useless after a failure.
+ * Fetches the files of a remote checkpoint that are still missing from an unfinished replica copy,
+ * and writes them to the local disk. {@link CheckpointDownload} uses it to fetch one file at a
+ * time, in pieces. A fetcher cannot be used again after a failure.
  */
 final class FileFetcher {
   private final RemoteCheckpoint source;
   private final UnfinishedCopy target;
 
-  /** The first one is being fetched. */
+  /**
+   * The files that have not been stored completely yet. The first file is the one being fetched.
+   */
   private final Deque<StoredFile> missing;
 
   private long missingBytes;
   private UnfinishedCopy.FileSink sink;
   private FileReader reader;
 
-  /** Empty between two files. */
+  /** The next piece of the current file, which may still be in flight. Empty between two files. */
   private Optional<CompletableFuture<Bytes>> piece = Optional.empty();
 
   FileFetcher(RemoteCheckpoint source, UnfinishedCopy target) {
@@ -45,7 +49,10 @@ final class FileFetcher {
     return piece.filter(it -> !it.isDone()).isPresent();
   }
 
-  /** The same piece until it is stored. */
+  /**
+   * Returns the next piece, and starts to fetch the next file if necessary. Repeated calls return
+   * the same piece until {@link #storePiece} has stored it.
+   */
   CompletableFuture<Bytes> nextPiece() {
     if (piece.isEmpty()) {
       sink = target.receive(missing.element());
@@ -56,9 +63,10 @@ final class FileFetcher {
   }
 
   /**
-   * Stores the piece that has arrived, and returns its size.
+   * Stores the piece that has arrived, and returns its size in bytes.
    *
-   * @throws RuntimeException if the request has failed, or the file has turned out to be damaged
+   * @throws RuntimeException if the request for the piece has failed, or the file has a wrong
+   *     checksum
    */
   int storePiece() {
     var content = piece.orElseThrow().join();

@@ -6,11 +6,15 @@ import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads a file of another node from piece to piece. Several requests are in flight, so that both
- * disks and the network work at the same time. Not thread-safe.
+ * Reads a checkpoint file from another node sequentially, in pieces. Several requests are kept in
+ * flight, so that the disks of both nodes and the network work at the same time. This class is not
+ * thread-safe.
  */
 public final class FileReader {
-  /** They must leave room for replication in the queue of their connection. */
+  /**
+   * The maximum number of requests for pieces in flight. The pieces share a connection with Raft
+   * replication, and must leave room for it in the connection's queue.
+   */
   private static final int MAX_IN_FLIGHT = 3;
 
   private final long size;
@@ -28,8 +32,9 @@ public final class FileReader {
   }
 
   /**
-   * The next piece; empty after the last. A file that has lost its end yields too few bytes. Call
-   * it when the previous piece has arrived.
+   * Returns the next piece of the file, or zero bytes after the last piece. If the remote file has
+   * been truncated, the pieces add up to less than the expected size. Call this method only after
+   * the previous piece has arrived.
    */
   public CompletableFuture<Bytes> next() {
     while (inFlight.size() < MAX_IN_FLIGHT && nextOffset < size) {

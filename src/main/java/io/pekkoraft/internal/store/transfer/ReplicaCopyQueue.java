@@ -22,8 +22,13 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Runs the copies that a node receives. They take turns: two at once would each take twice as long,
- * and their sources would retain twice the writes. A copy that stands still loses its turn.
+ * A background job that runs the {@link CheckpointDownload}s of a node. Each download copies a
+ * replica from another node (its source), because the local replica is new or too far behind to
+ * catch up from the Raft log.
+ *
+ * <p>The downloads take turns. Two concurrent downloads would each take twice as long, and their
+ * sources would have to retain twice as many writes in the meantime. A download that has stalled
+ * loses its turn.
  */
 public final class ReplicaCopyQueue implements BackgroundJob {
   private static final String RATE = "pekko-raft.event-store.copy-rate";
@@ -31,13 +36,17 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   private final CheckpointDownload.Setup setup;
   private final Map<String, CheckpointDownload> copies = new TreeMap<>();
 
-  /** For the peers, which can't wait for an answer. Only this job writes it. */
+  /**
+   * The progress of each download, by replica name. The peers read this map directly, because they
+   * cannot wait for a reply from the job's actor. Only this job writes to it.
+   */
   private final Map<String, CopyProgress> published = new ConcurrentHashMap<>();
 
   /**
-   * The sources at which copies have stalled, the latest one last. Their copies get a free turn
-   * last. Otherwise each copy from one unreachable node would keep the turn until it stalls too,
-   * while a group may have no quorum without a copy from another node.
+   * The source peers at which downloads have stalled, with the most recent last. Downloads from
+   * these sources are the last to be given a turn. Otherwise, every download from one unreachable
+   * node would keep the turn until it had stalled too, while some group might have no quorum until
+   * it gets a copy from another node.
    */
   private final List<PeerId> stalledSources = new ArrayList<>();
 
@@ -48,10 +57,11 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   }
 
   /**
-   * Has the peers of a store request their copies here. Call it before they start.
+   * Starts the queue in its own actor, and makes the peers of {@code store} send their requests for
+   * replica copies to it. Call this method before the peers start.
    *
-   * @param nodeOf finds the node of a peer; empty without a cluster
-   * @throws IllegalArgumentException if a setting is invalid
+   * @param nodeOf returns the address of a peer's node, or empty if there is no cluster
+   * @throws IllegalArgumentException if the configured copy rate is invalid
    */
   public static void start(
       ActorSystem<?> system,
@@ -88,7 +98,10 @@ public final class ReplicaCopyQueue implements BackgroundJob {
     return rate;
   }
 
-  /** See {@link ReplicaCopier#request}. */
+  /**
+   * Requests that a replica be brought up to at least the given batch, and returns the download
+   * that does so. See {@link ReplicaCopier#request}.
+   */
   CheckpointDownload request(Replica replica, PeerId leader, long batch) {
     var copy = copyOf(replica);
     copy.request(leader, batch);
@@ -99,7 +112,10 @@ public final class ReplicaCopyQueue implements BackgroundJob {
     return copies.computeIfAbsent(replica.name(), name -> new CheckpointDownload(replica, setup));
   }
 
-  /** Thread-safe. */
+  /**
+   * Returns the progress of a replica's download, or empty if there is no download or it has caught
+   * up. Unlike the other instance methods, this method may be called from any thread.
+   */
   Optional<CopyProgress> progressOf(Replica replica) {
     return Optional.ofNullable(published.get(replica.name()));
   }
@@ -107,7 +123,8 @@ public final class ReplicaCopyQueue implements BackgroundJob {
   @Override
   public Next step() {
     if (!hasStarted) {
-      // What a restart has interrupted is deleted unless its peer asks for it again.
+      // Create a download for every replica, so that a copy that a restart has interrupted is
+      // found. The download deletes the partial files unless the peer requests the copy again.
       setup.store().replicas().forEach(this::copyOf);
       hasStarted = true;
     }
@@ -143,7 +160,11 @@ public final class ReplicaCopyQueue implements BackgroundJob {
         .toList();
   }
 
-  /** While one copy waits for a reply, the requests of their peers wake the others. */
+  /**
+   * Returns the key by which the downloads' requests for a next step are ranked. The lowest value
+   * wins. Waiting for a reply ranks before any delay other than zero. The downloads whose delays
+   * are thereby ignored still run, because the repeated requests of their peers wake this job.
+   */
   private static Duration urgency(Next next) {
     return next instanceof Next.After after ? after.delay() : Duration.ofNanos(1);
   }

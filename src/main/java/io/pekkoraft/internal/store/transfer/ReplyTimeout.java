@@ -6,24 +6,36 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Decides how long a copy waits for a reply of its source. The group may be waiting for the copy,
- * so a lost request must be repeated soon, but a slow source must get its time.
+ * Decides how long a {@link CheckpointDownload} waits for a single reply from the node that it
+ * copies a replica from (the source). The group may be waiting for the copy, so a lost request must
+ * be retried soon, but a slow source must be given enough time.
  *
- * <p>A timeout alone does not tell the two apart. If each one doubled the next, three lost requests
- * would make the copy wait 24 s for a fourth. So only replies count, also those that arrive after
- * the copy has given up. Example: a piece arrives after 5 s, although the copy has waited only 3 s.
- * The next request then gets 20 s, and each quick reply halves that.
+ * <p>An expired timeout does not distinguish these two cases. If each expiry doubled the timeout,
+ * three lost requests would make the download wait 24 s for the fourth. The timeout is therefore
+ * derived only from the latency of replies, including replies that arrive after the download has
+ * given up on them. For example, if a piece of a file arrives after 5 s, although the download
+ * waited only 3 s, the next request gets a timeout of 20 s. Each quick reply then halves the
+ * timeout, down to {@link #MIN}.
  *
- * <p>A partition swallows requests whose timeout may have grown to a minute. So a request also
- * counts as lost if the leader's offers have paused since it was sent: see {@link #endsSilence}.
+ * <p>A network partition drops requests whose timeout may have grown to a minute. The leader
+ * regularly offers its Raft snapshot to the local peer, so a pause in these offers is a sign of a
+ * partition. A request therefore also counts as lost if the offers have paused since it was sent.
+ * See {@link #endsSilence}.
  */
 final class ReplyTimeout implements CheckpointService.Limit {
   static final Duration MIN = Duration.ofSeconds(3);
 
-  /** A repetition begins with a quick request, which halves it. A margin must remain after that. */
+  /**
+   * The factor by which the timeout exceeds the latency of a reply. A retry starts with a quick
+   * request, which halves the timeout, so the factor must be large enough to leave a margin after
+   * that.
+   */
   private static final int MARGIN = 4;
 
-  /** If the leader's offers pause for longer, this node was probably cut off. */
+  /**
+   * If the leader's snapshot offers pause for longer than this, this node was probably partitioned
+   * from the others.
+   */
   static final Duration SILENCE = Duration.ofSeconds(2);
 
   private final SystemClock clock;
@@ -36,9 +48,10 @@ final class ReplyTimeout implements CheckpointService.Limit {
   }
 
   /**
-   * Returns whether a new offer of the leader shows that this node was cut off. Offers that are
-   * always far apart don't count, because they would interrupt a slow source again and again. Only
-   * the thread of the download may call this method.
+   * Records a new snapshot offer from the leader, and returns true if the pause before it shows
+   * that this node was partitioned. A pause counts only if it is also more than twice as long as
+   * the previous one, because offers that are always far apart would otherwise interrupt a slow
+   * source again and again. Only the download's thread may call this method.
    *
    * @param interval the time since the previous offer
    */
@@ -59,7 +72,8 @@ final class ReplyTimeout implements CheckpointService.Limit {
               nanos.updateAndGet(before -> Math.max(MARGIN * latency, before / 2));
               return value;
             });
-    // A copy, because a stage that has timed out no longer runs its function.
+    // Apply the timeout to a copy, because a stage that has timed out no longer runs its function,
+    // and a late reply must still be measured.
     return clock.orTimeout(measured.copy(), timeout);
   }
 }

@@ -19,11 +19,16 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Pauses the writer of an event group, on any node, so that a backup can find an instant at which
- * no group changes. Thread-safe.
+ * Lets a backup briefly pause the writer of an event group on any node. The writer is the actor on
+ * the leader's node that proposes all of the group's writes. By pausing the writers of all groups,
+ * a backup finds an instant at which no group changes, and so gets a consistent state of the whole
+ * event store. This class is thread-safe.
  */
 public final class WriterPauses {
-  /** The longest pause of a writer. A local timer ends it, because the caller may die. */
+  /**
+   * The maximum duration of a pause. A timer on the writer's own node resumes the writer after this
+   * time, because the caller may crash.
+   */
   public static final Duration MAX_PAUSE = Duration.ofMillis(800);
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -32,7 +37,7 @@ public final class WriterPauses {
   private final EventWriters writers;
   private final Executor blocking;
 
-  /** The actions that end the pauses of this node's writers. */
+  /** The actions that resume the paused writers of this node, by pause id. */
   private final HeldHandles<Runnable> resumptions;
 
   private final TypedService<Begin, Begun> beginning;
@@ -43,15 +48,17 @@ public final class WriterPauses {
   private record Begun(long id, long groupId, long lastBatch) {}
 
   /**
-   * A pause that has begun.
+   * A pause of one writer that has taken effect.
    *
-   * @param lastBatch the last batch that the writer committed before the pause
-   * @param resume ends the pause early, without blocking
+   * @param lastBatch the number of the last batch that the writer committed before the pause
+   * @param resume resumes the writer before the pause expires. It does not block
    */
   public record Pause(long groupId, long lastBatch, Runnable resume) {}
 
   /**
-   * @param node empty without a cluster
+   * Creates the service, and starts to answer requests to pause the writers of this node.
+   *
+   * @param node this node, or empty if there is no cluster
    */
   public WriterPauses(ActorSystem<?> system, Optional<RaftNode> node, EventWriters writers) {
     this.system = system;
@@ -66,11 +73,11 @@ public final class WriterPauses {
   }
 
   /**
-   * Pauses the writer on the node of a group's leader for at most {@link #MAX_PAUSE}. Completes
-   * when no batch is in flight.
+   * Pauses the writer on the node of a group's leader for at most {@link #MAX_PAUSE}. The future
+   * completes when the writer has no batch in flight, and fails if the pause expires before that.
    *
-   * @param group the number of the group
-   * @param node the node of {@code leader}; empty without a cluster
+   * @param group the number of the event group
+   * @param node the node on which {@code leader} runs, or empty if there is no cluster
    */
   public CompletableFuture<Pause> begin(int group, PeerId leader, Optional<Address> node) {
     return beginning

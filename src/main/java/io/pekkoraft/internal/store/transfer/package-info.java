@@ -1,7 +1,10 @@
 /**
- * Moves the data of replicas between nodes: as the files of a checkpoint, for copies and backups,
- * and as pages of keys, for exports. The reader pulls, so one {@code Throttle} there paces both
- * nodes. Depends on the replicas, the writers and the scrub;
- * docs/internals/decisions/event-store.md has the design.
+ * Transfers the data of event store replicas between nodes. Replica copies and backups transfer the
+ * files of a checkpoint (a consistent snapshot of a replica's database files), and exports transfer
+ * pages of keys.
+ *
+ * <p>The receiver pulls the data, so a single {@code Throttle} on the receiving node limits the
+ * load on both nodes. This package depends on the packages for the replicas, the writers and the
+ * scrub. The design is described in docs/internals/decisions/event-store.md.
  */
 package io.pekkoraft.internal.store.transfer;

@@ -14,39 +14,60 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches of one epoch whose outcome is open. The fence accepts batches only in the order of
- * their numbers, so the committed ones are always a prefix.
+ * Collects the writes of a {@link WriterSession} into numbered batches, and tracks each batch until
+ * its outcome is known. A pipeline belongs to one epoch, which is the period in which one session
+ * is the group's only writer.
  *
- * <p>The writer therefore knows a batch's number before it proposes the batch, and need not wait
- * for one commit to send the next. A step is never divided, and steps keep their order.
+ * <p>The group's state machine, the {@link Fence}, accepts batches only in the order of their
+ * numbers, so the committed batches are always a prefix of the proposed ones. The writer therefore
+ * knows a batch's number before it proposes the batch, and can propose the next batch without
+ * waiting for a commit.
  *
- * @param <W> a write that waits for its batch
+ * <p>A write consists of one or more <em>steps</em>, each a set of puts and deletes. A step is
+ * never split between batches, and steps keep their order.
+ *
+ * @param <W> the type of a write that waits for the commit of its batch
  */
 final class BatchPipeline<W> {
   /**
-   * Bounds the bytes in flight. {@link LastCommittedWrite} relies on this limit, also for the logs
-   * that earlier releases have written, so it must never be lowered.
+   * The maximum number of batches in flight, which bounds the bytes in flight. {@link
+   * LastCommittedWrite} relies on this limit when it reads a log, even a log that an earlier
+   * release wrote, so the limit must never be lowered.
    */
   static final int MAX_IN_FLIGHT = 4;
 
-  /** With fewer writes in flight, the group is not busy, and the latency of each matters more. */
+  /**
+   * The number of writes in flight from which the group counts as busy, so that further writes wait
+   * and share a batch. With fewer writes in flight, the latency of each write matters more than
+   * throughput.
+   */
   static final int BUSY_WRITES = 3;
 
   private final long epoch;
 
-  /** Leaves room in each batch for the last offset, which {@link #send} adds. */
+  /**
+   * The maximum size of the steps in one batch. It leaves room for the record of the group's last
+   * offset, which {@link #send} adds.
+   */
   private final int maxStepBytes;
 
-  /** They will get the numbers after {@link #lastSent}. Only the last one takes further steps. */
+  /**
+   * The batches that have not been proposed yet, the oldest first. They will get the numbers that
+   * follow {@link #lastSent}. Steps are added only to the last batch.
+   */
   private final Deque<Unsent<W>> unsent = new ArrayDeque<>();
 
-  /** Proposed, and not known to be committed or refused; the oldest first. */
+  /**
+   * The batches that have been proposed, but are not yet known to be committed or rejected, the
+   * oldest first.
+   */
   private final Deque<Sent<W>> sent = new ArrayDeque<>();
 
   private long lastSent;
 
   /**
-   * At most {@link #lastSent}. Batches are numbered over all epochs, so both begin at the claim.
+   * The number of the last committed batch, at most {@link #lastSent}. Batch numbers continue
+   * across epochs, so both fields start at the last batch that was accepted before this epoch.
    */
   private long lastCommitted;
 
@@ -54,10 +75,16 @@ final class BatchPipeline<W> {
     final Mutations.Builder mutations = Mutations.builder();
     final List<W> writes = new ArrayList<>();
 
-    /** A step of a large write, which fills the batch when that is sent. */
+    /**
+     * Supplies the step of a large write for which this batch is reserved. The step is encoded and
+     * added only when the batch is proposed. Null for an ordinary batch.
+     */
     @Nullable Supplier<Mutations> reservedFor;
 
-    /** Of the last write that ends in this batch; 0 if there is none. */
+    /**
+     * The last offset of the last write whose final step is in this batch, or 0 if there is no such
+     * write.
+     */
     long lastOffset;
   }
 
@@ -78,7 +105,7 @@ final class BatchPipeline<W> {
     return lastCommitted;
   }
 
-  /** The number of the batch that has the latest step. */
+  /** Returns the number of the batch that contains the most recently added step. */
   long lastAdded() {
     return lastSent + unsent.size();
   }
@@ -96,10 +123,14 @@ final class BatchPipeline<W> {
     unsent.getLast().mutations.addAll(step);
   }
 
-  /** Adds a write, which is committed with the last of its steps. */
+  /**
+   * Adds the steps of a write. The write counts as committed when the batch with its last step is
+   * committed.
+   */
   void add(W write, List<Mutations> steps, Mutations.WriteMarker offsets) {
     for (var i = 0; i < steps.size() - 1; i++) {
-      // Reading a step from the list encodes it, so that waits until its batch is proposed.
+      // Defer reading the step from the list until its batch is proposed, because reading a step
+      // encodes it.
       var index = i;
       unsent.add(new Unsent<>());
       unsent.getLast().reservedFor = () -> steps.get(index);
@@ -110,14 +141,18 @@ final class BatchPipeline<W> {
     unsent.getLast().lastOffset = offsets.last();
   }
 
-  /** Proposes the batches that are due. */
+  /**
+   * Proposes the unsent batches that are due, as long as fewer than {@link #MAX_IN_FLIGHT} batches
+   * are in flight.
+   */
   void send(Consumer<ReplicaCommand.Batch> propose) {
     while (sent.size() < MAX_IN_FLIGHT && isNextDue()) {
       var batch = unsent.remove();
       if (batch.reservedFor != null) {
         batch.mutations.addAll(batch.reservedFor.get());
       }
-      // In the same batch as the writes, so that no later writer begins below a committed offset.
+      // Store the group's last offset in the same batch as the writes, so that no later writer can
+      // start below a committed offset.
       if (batch.lastOffset > 0) {
         WriterHandover.putLastOffset(batch.mutations, batch.lastOffset);
       }
@@ -127,8 +162,9 @@ final class BatchPipeline<W> {
   }
 
   /**
-   * In a busy group, a batch leaves when the last one has committed, and grows until then: a round
-   * costs the replicas many times as much as a write in it. Large batches do not wait.
+   * Returns true if the oldest unsent batch should be proposed now. In a busy group, a batch keeps
+   * growing until the earlier writes have committed, because replicating a batch costs the replicas
+   * many times as much as one additional write in it. A large batch does not wait.
    */
   private boolean isNextDue() {
     return !unsent.isEmpty()
@@ -145,7 +181,9 @@ final class BatchPipeline<W> {
     return writes;
   }
 
-  /** Removes and returns the writes that the fence has accepted. */
+  /**
+   * Removes the batches that the given state of the fence has accepted, and returns their writes.
+   */
   List<W> takeCommitted(Fence fence) {
     var writes = new ArrayList<W>();
     while (!sent.isEmpty() && fence.contains(epoch, sent.getFirst().number())) {
@@ -160,7 +198,9 @@ final class BatchPipeline<W> {
     return writes;
   }
 
-  /** Removes and returns the writes of the proposed batches from {@code number} on. */
+  /**
+   * Removes the proposed batches whose number is at least {@code number}, and returns their writes.
+   */
   List<W> takeSentFrom(long number) {
     var writes = new ArrayList<W>();
     while (!sent.isEmpty() && sent.getLast().number() >= number) {
@@ -169,7 +209,10 @@ final class BatchPipeline<W> {
     return writes;
   }
 
-  /** Removes and returns the writes that were not proposed, and so have certainly had no effect. */
+  /**
+   * Removes the batches that have not been proposed, and returns their writes. These writes have
+   * certainly not taken effect.
+   */
   List<W> takeUnsent() {
     var writes = new ArrayList<W>();
     while (!unsent.isEmpty()) {

@@ -7,11 +7,16 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Items that are served together, by few operations at a time. The items that arrive while these
- * are under way share the next operation, so batches grow with the load and need no timer.
+ * Groups waiting items, such as requests that need a read of the store, so that one asynchronous
+ * operation serves many of them. Only a few operations may be in flight at a time. The items that
+ * arrive in the meantime share the next operation, so the groups grow with the load and no timer is
+ * needed.
  */
 final class BatchingStage<T> {
-  /** One operation is served while the next is on its way. */
+  /**
+   * The minimum for a stage's limit on operations in flight. With a limit of two, the next
+   * operation can be on its way while the first is being executed.
+   */
   static final int MIN_IN_FLIGHT = 2;
 
   final Deque<T> waiting = new ArrayDeque<>();
@@ -34,8 +39,9 @@ final class BatchingStage<T> {
   }
 
   /**
-   * Ends the operation that got this very list. Returns false if the items were drained meanwhile:
-   * the result must then be dropped, because they may already be served again.
+   * Marks as finished the operation that was started with this list instance. Returns false if
+   * {@link #drain} has removed the items in the meantime. The caller must then discard the result,
+   * because another operation may already be serving the same items.
    */
   boolean finish(List<T> items) {
     return inFlight.removeIf(started -> started == items);

@@ -8,11 +8,15 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link WriterActor} of one group, as the rest of the node uses it. Thread-safe. */
+/**
+ * The interface through which the rest of the node uses the {@link WriterActor} of one event group.
+ * The writer executes the group's requests while a peer on this node is the group's Raft leader.
+ * This class is thread-safe.
+ */
 public final class EventWriter {
   private final ActorRef<WriterMessage> actor;
 
-  /** Null unless a local peer leads. */
+  /** The local peer that leads the group, or null if no local peer is known to lead it. */
   private volatile @Nullable LocalReplica leading;
 
   EventWriter(ActorRef<WriterMessage> actor) {
@@ -20,8 +24,9 @@ public final class EventWriter {
   }
 
   /**
-   * Executes requests, linearizably. Those for one persistence id run one at a time, in the order
-   * of the calls. A request whose sender is fenced is refused.
+   * Submits requests for linearizable execution. Requests for the same persistence id are executed
+   * one at a time, in the order of the calls. A request is rejected if its sender has been evicted
+   * from the cluster and fenced (see {@link NodeFencing}).
    */
   public void submit(List<WriterRequest> requests) {
     actor.tell(new WriterMessage.Submit(requests));
@@ -38,12 +43,14 @@ public final class EventWriter {
   }
 
   /**
-   * Commits the writes that have offsets, and then nothing for a while. Other writes wait
-   * meanwhile; reads of other ids go on.
+   * Pauses writing. The writes that have already been assigned offsets are still committed, and all
+   * other writes wait until the pause is over. Reads continue, except those that are queued behind
+   * a waiting write of the same persistence id.
    *
-   * @param limit the pause ends by itself after this time
-   * @param onDrained runs when no batch is in flight, unless the pause ends first; must not block
-   * @return ends the pause
+   * @param limit the time after which the writer resumes by itself
+   * @param onDrained runs as soon as no batch is in flight, unless the writer resumes first. It
+   *     must not block
+   * @return an action that resumes the writer early
    */
   public Runnable pause(Duration limit, Runnable onDrained) {
     var pause = new WriterMessage.Pause(limit, onDrained);
@@ -52,11 +59,13 @@ public final class EventWriter {
   }
 
   /**
-   * On a node that is closed for writes, tells whether this is the group's current writer, and all
-   * writes that any writer has accepted are committed or have failed for good.
+   * Checks whether the group has finished writing. This is meant for a node that is closed for
+   * writes, for example during a shutdown of the cluster. The result is true if this writer is the
+   * group's current writer, and every write that any writer has accepted has been committed or has
+   * failed permanently.
    *
-   * @param slice any slice of the group
-   * @param callback must not block
+   * @param slice any slice that belongs to the group
+   * @param callback receives the result. It must not block
    */
   public void checkDrained(int slice, Consumer<Boolean> callback) {
     var end = Watch.end(slice);
@@ -66,7 +75,10 @@ public final class EventWriter {
                 RequestSender.LOCAL, end, (read, failure) -> callback.accept(failure == null))));
   }
 
-  /** Whether a local peer takes itself for the leader. */
+  /**
+   * Returns true if a running peer on this node considers itself the group's leader. The peer may
+   * have been deposed without knowing it.
+   */
   public boolean isLeading() {
     var leader = leading;
     return leader != null && leader.isRunning();

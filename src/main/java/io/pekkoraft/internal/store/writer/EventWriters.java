@@ -26,15 +26,19 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The writers of a node, each connected to the local peer that leads its group. A writer starts at
- * its first use. Thread-safe.
+ * Holds the {@link EventWriter} of each event group on this node, and notifies each writer when a
+ * local peer gains or loses the leadership of its group. A writer's actor is spawned on first use.
+ * This class is thread-safe.
  */
 public final class EventWriters {
 
   private final ActorSystem<?> system;
   private final WriterSetup setup;
 
-  /** Replaced as a whole, so that a request takes no lock. */
+  /**
+   * The writers by group number. The map is replaced instead of modified, so that requests can look
+   * up their writer without a lock.
+   */
   private volatile Map<Integer, EventWriter> writers = Map.of();
 
   private EventWriters(ActorSystem<?> system, WriterSetup setup) {
@@ -43,12 +47,13 @@ public final class EventWriters {
   }
 
   /**
-   * Call it once for an actor system, before the peers start: a peer reports its election only
-   * once.
+   * Creates the writers' registry, and subscribes it to the role changes of the local peers. Call
+   * this method once for each actor system, before the peers start, because a peer reports its
+   * election only once.
    *
-   * @param groups how many there are
-   * @param groupPrefix the name of a group is this prefix followed by its number
-   * @param cores of this machine; a simulation passes a constant
+   * @param groups the number of event groups
+   * @param groupPrefix the name of a group is this prefix followed by the group's number
+   * @param cores the number of processor cores of this machine. A simulation passes a constant
    */
   public static EventWriters start(
       ActorSystem<?> system,
@@ -82,7 +87,8 @@ public final class EventWriters {
                 evictions,
                 projections,
                 sweeps));
-    var leaders = new LinkedHashMap<String, PeerId>(); // A test may run several peers of a group.
+    // A test may run several local peers per group.
+    var leaders = new LinkedHashMap<String, PeerId>();
     Behavior<RoleChanged> listener =
         Behaviors.receiveMessage(
             change -> {
@@ -99,12 +105,13 @@ public final class EventWriters {
               return Behaviors.same();
             });
     var actor = system.systemActorOf(listener, "raft-writers", RaftDispatchers.PEERS);
-    // Unlike the typed event stream, the classic one has subscribed when the call returns.
+    // Use the classic event stream, because unlike with the typed one, the subscription is in
+    // effect when the call returns.
     system.classicSystem().eventStream().subscribe(Adapter.toClassic(actor), RoleChanged.class);
     return started;
   }
 
-  /** The writer of the group with a number. */
+  /** Returns the writer of the group with the given number, and spawns its actor if necessary. */
   public EventWriter of(int number) {
     var writer = writers.get(number);
     return writer != null ? writer : spawn(number);

@@ -6,17 +6,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The committed heads of the latest ids. A write to one of them reads nothing from the store. A
- * cache belongs to one session, in which no other writer changes a head, so no entry has to be
- * invalidated.
+ * A least-recently-used cache of committed head records. A head record ({@link EntityHead}) holds
+ * the sequence numbers of one persistence id. If the record is cached, the writer can validate most
+ * appends without reading the store.
+ *
+ * <p>A cache belongs to one {@link WriterSession}. No other writer can change a head record while
+ * that session is current, so entries never have to be invalidated.
  */
 final class HeadCache {
-  /** An estimate for a head, its entry, and an empty id. */
+  /** The estimated memory for a head record, its map entry, and an empty persistence id. */
   private static final int ENTRY_BYTES = 160;
 
   private final long maxBytes;
 
-  /** The least recently used first. */
+  /** The head records by persistence id, the least recently used first. */
   private final Map<String, EntityHead> heads =
       new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 

@@ -20,19 +20,24 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Holds the requests of the readers that wait for a view, until the view has made enough progress.
+ * Holds, in the writer, the requests of readers that wait until a view has made enough progress. A
+ * view is a read model in the event store that the instances of a projection fill. Each instance
+ * commits the offset up to which it has processed its source.
  *
- * <p>If each commit made the writer check all waiting readers, a view that has fallen behind would
- * be slowed down by the very readers that wait for it. So each request is filed under the offset
- * that it needs from one instance. Example: readers wait for the offsets 40, 70 and 90 of instance
- * "a", which then commits offset 75. The first two requests are decided again, and the third is not
- * touched. A write that may change more than offsets, such as the start of an instance or the
- * switch of a rebuild, has all requests for its view decided again.
+ * <p>If every commit made the writer check all waiting readers, a view that has fallen behind would
+ * be slowed down by the very readers that wait for it. Each request is therefore indexed by the
+ * offset that it needs from one instance. For example, suppose that readers wait for the offsets
+ * 40, 70 and 90 of instance "a", which then commits offset 75. The first two requests are decided
+ * (evaluated) again, and the third is not touched. After a write that may change more than offsets,
+ * such as the start of an instance or the switch to a rebuilt view, all requests for that view are
+ * decided again.
  *
- * <p>This class only chooses the moment of a decision. The answer always comes from the rules, on
- * the stored data, so a request that is released too early is simply held again.
+ * <p>This class only chooses when a request is decided. The answer is always computed from the
+ * stored data, so a request that is released too early is simply held again.
  *
- * <p>It also holds the {@link WatchWaits} of the instances, and answers them when a reader arrives.
+ * <p>This class also holds the {@link WatchWaits} requests of the instances. These are long polls
+ * that are answered when a reader starts to wait, so that the instances know that they should
+ * commit without delay.
  */
 final class HeldWaits {
   private record Instance(long buildNumber, String key) {
@@ -42,14 +47,19 @@ final class HeldWaits {
   }
 
   /**
-   * @param writtenAt the offset of the write in the store
-   * @param offset the offset in its source that the instance has stored
+   * The most recent commit of one projection instance.
+   *
+   * @param writtenAt the offset that the event store assigned to the commit itself
+   * @param offset the offset up to which the instance has processed its source, as stored by the
+   *     commit
    */
   private record LastCommit(long writtenAt, long offset) {}
 
   /**
-   * @param result the answer if the hold expires
-   * @param number orders the requests that wait for the same offset
+   * A held request of a reader.
+   *
+   * @param result the answer to send if the request's hold time expires
+   * @param number a serial number, which orders the requests that wait for the same offset
    */
   private record Held(
       WriterRequest job, Object result, NavigableSet<Held> queue, long offset, long number) {}
@@ -57,9 +67,15 @@ final class HeldWaits {
   private static final Comparator<Held> LOWEST_OFFSET_FIRST =
       Comparator.comparingLong(Held::offset).thenComparingLong(Held::number);
 
-  /** The held requests of one projection, and its latest writes in this session. */
+  /**
+   * The held requests for one projection, and the projection's latest writes in this writer
+   * session.
+   */
   private static final class Projection {
-    /** The queue with the empty key has the requests that no ordinary commit can release. */
+    /**
+     * The held requests of readers, by the instance that they wait for. The queue with the empty
+     * key holds the requests that no ordinary commit of an instance can release.
+     */
     final Map<Optional<Instance>, NavigableSet<Held>> queues = new LinkedHashMap<>();
 
     final Set<WriterRequest> watches = new LinkedHashSet<>();
@@ -67,10 +83,14 @@ final class HeldWaits {
     /** The offset of the last write that may have changed more than the offsets of instances. */
     long changedAt;
 
-    /** The commits after {@link #changedAt}. */
+    /** The most recent commit of each instance that has committed since {@link #changedAt}. */
     final Map<Instance, LastCommit> lastCommits = new LinkedHashMap<>();
 
-    /** Whether a write has committed while the decision was on its way from the reader thread. */
+    /**
+     * Returns true if a write that may have removed the obstacle (the reason why a reader must
+     * wait) was committed after the obstacle was found. This can happen while the decision is on
+     * its way back from the thread that read the store.
+     */
     boolean mayHaveRemoved(Obstacle obstacle) {
       return changedAt > obstacle.asOf()
           || obstacle
@@ -96,7 +116,10 @@ final class HeldWaits {
   private long lastNumber;
 
   /**
-   * @param decide decides a request on the stored data, and passes it to {@link #onDecided}
+   * Creates an instance without held requests for one writer session.
+   *
+   * @param decide evaluates a request against the stored data, and eventually passes the result to
+   *     {@link #onDecided}
    */
   HeldWaits(
       WriterSession session,
@@ -115,10 +138,14 @@ final class HeldWaits {
     return projections.computeIfAbsent(name, unused -> new Projection());
   }
 
-  // The requests of readers.
+  // The requests of readers that wait for a view.
 
-  /** Answers a {@link WaitingRead} with its result, unless that names an obstacle. */
-  @SuppressWarnings("unchecked") // The rules give each request a result of its type.
+  /**
+   * Answers a {@link WaitingRead} with its result. If the result contains an obstacle (a reason to
+   * keep waiting) and the request's hold time has not expired, the request is held or decided again
+   * instead.
+   */
+  @SuppressWarnings("unchecked") // A decision always has the result type of its request.
   void onDecided(WriterRequest job, Object result) {
     var request = (WaitingRead<Object>) job.request;
     var obstacle = request.obstacleIn(result);
@@ -145,7 +172,10 @@ final class HeldWaits {
     announceReader(request.name());
   }
 
-  /** Has those requests decided again whose answers a committed write may have changed. */
+  /**
+   * Records a committed write of a projection, and releases the held requests whose answers the
+   * write may have changed, so that they are decided again.
+   */
   void committed(ProjectionWrite<?> write, long writtenAt) {
     var projection = projection(write.name());
     var moved = write.movedOffsets();
@@ -179,9 +209,9 @@ final class HeldWaits {
     return entry;
   }
 
-  // The long polls of instances.
+  // The long polls of projection instances.
 
-  /** Whether the request of any reader of a view is held. */
+  /** Returns true if at least one reader's request is held for the view with the given name. */
   boolean hasReaders(String name) {
     return projection(name).queues.values().stream().anyMatch(queue -> !queue.isEmpty());
   }
@@ -195,7 +225,7 @@ final class HeldWaits {
     }
   }
 
-  /** Tells the instances of a view that a reader is waiting. */
+  /** Answers the held long polls of a view's instances, to notify them that a reader is waiting. */
   void announceReader(String name) {
     takeWatches(projection(name), job -> jobs.end(job, true, null));
   }
@@ -208,13 +238,17 @@ final class HeldWaits {
     projection.watches.clear();
   }
 
-  // The end of a hold.
+  // Releasing requests after a timeout or when the session stops.
 
   private void startTimer(WriterRequest job, Duration hold) {
     mailbox.timers().startSingleTimer(job, new HoldExpired(session, job), hold);
   }
 
-  /** Pekko never delivers the message of a cancelled timer, so the request is still held. */
+  /**
+   * Answers a request whose hold time has expired. The request is certainly still held, because
+   * releasing a request cancels its timer, and Pekko never delivers the message of a canceled
+   * timer.
+   */
   void onHoldExpired(WriterRequest job) {
     if (job.request instanceof WatchWaits watch) {
       projection(watch.name()).watches.remove(job);
@@ -224,7 +258,7 @@ final class HeldWaits {
     }
   }
 
-  /** Hands back all held requests. */
+  /** Removes all held requests without answering them, and passes each to {@code action}. */
   void drain(Consumer<WriterRequest> action) {
     List.copyOf(held.keySet()).forEach(job -> action.accept(remove(job).job()));
     projections.values().forEach(projection -> takeWatches(projection, action));

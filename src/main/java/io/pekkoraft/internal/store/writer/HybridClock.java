@@ -5,26 +5,28 @@ import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.store.Offsets;
 
 /**
- * The clock from which writers take the offsets of events.
+ * The hybrid logical clock from which writers take offsets. An offset is the position of a write in
+ * the order of all writes to the event store, and contains a time in microseconds.
  *
  * <p>An effect must get a higher offset than its cause, even on another node. Wall clocks alone
- * differ too much for that. A logical clock alone misses causes that travel outside the store, such
- * as a message between two entities. So this clock shows the later of the two: the baseline time of
- * the {@link ClusterClock}, and the highest offset that the node has seen (Kulkarni et al.,
- * "Logical Physical Clocks", 2014).
+ * differ too much to guarantee that. A logical clock alone misses causes that travel outside the
+ * store, such as a message between two entities. This clock therefore shows the later of two
+ * values: the baseline time of the {@link ClusterClock} (the time that the nodes agree on, without
+ * sudden jumps), and the highest offset that the node has seen (Kulkarni et al., "Logical Physical
+ * Clocks", 2014).
  *
- * <p>That fails after a cluster has run with clocks that were ahead. Offsets never go back, so the
- * clock would be only a logical one until the time has caught up, perhaps for years. Therefore a
- * <em>bias</em> is added to the time. It is a multiple of 20 s, so that all nodes derive the same
- * one from slightly different offsets, and it is normally 0. For example, if the highest offset is
- * 3607 s ahead, the bias is 3600 s. After 7 s, the offsets advance with the time again, and stay an
- * hour ahead of it.
+ * <p>That method fails after a cluster has run with clocks that were ahead. Offsets never decrease,
+ * so the clock would be a purely logical clock until the real time had caught up, perhaps for
+ * years. To prevent this, a <em>bias</em> is added to the time. The bias is normally 0. It is a
+ * multiple of 20 s, so that all nodes derive the same bias from slightly different offsets. For
+ * example, if the highest offset is 3607 s ahead of the time, the bias is 3600 s. After 7 s, the
+ * offsets advance with the time again, and stay an hour ahead of it.
  */
 public record HybridClock(LogicalClock logical, ClusterClock time) {
   /**
-   * How old the highest known offset may be without lowering the bias by a step. It must be a small
-   * part of a step, or nodes that disagree about the time would raise each other's bias without
-   * end.
+   * How far the highest known offset may lag behind the biased time before the bias is lowered by
+   * one step of 20 s. This must be a small fraction of a step. Otherwise, nodes that disagree about
+   * the time would keep raising each other's bias.
    */
   private static final long MAX_AGE_MICROS = 4_000_000;
 
@@ -32,7 +34,7 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
     return at(time.baselineMicros());
   }
 
-  /** The offset that this clock shows at a baseline time. */
+  /** Returns the offset that this clock shows at the given baseline time. */
   long at(long baselineMicros) {
     return Math.max(logical.latest(), Offsets.at(baselineMicros + bias(baselineMicros)));
   }
@@ -44,8 +46,9 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
   }
 
   /**
-   * Advances the logical clock of an idle node. The bias is derived from that clock, and would
-   * otherwise shrink at different moments on different nodes. Call it about once a second.
+   * Advances the logical clock while the bias is above 0, even if the node is idle. The bias is
+   * derived from the logical clock, and would otherwise shrink at different moments on different
+   * nodes. Call this method about once a second.
    */
   public void keepBias() {
     var baseline = time.baselineMicros();
@@ -59,8 +62,8 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
   }
 
   /**
-   * How long the baseline time plus the bias takes to reach an offset; negative if it has passed
-   * it.
+   * Returns the number of microseconds until the baseline time plus the bias reaches {@code
+   * offset}. The result is negative if that time has already passed the offset.
    */
   long microsUntil(long offset) {
     var baseline = time.baselineMicros();

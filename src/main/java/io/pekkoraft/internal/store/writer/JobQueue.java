@@ -24,14 +24,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The unanswered requests of a group. A request is ready when the one before it for the same
- * persistence id has ended, or is a read that has its result. So it is always decided on committed
- * data. The queue outlives the sessions of its writer, so a request that one of them leaves keeps
- * its place among those of its id.
+ * Tracks the unanswered requests ("jobs") at the writer of one event group, limits their memory,
+ * and runs the requests for each persistence id one at a time.
+ *
+ * <p>A job is <em>ready</em> when the previous job for the same persistence id has been answered,
+ * or is a read that already has its result. A job is therefore always validated against committed
+ * data. For example, if two appends to one entity arrive together, the second becomes ready only
+ * when the first has been committed or has failed.
+ *
+ * <p>The queue outlives each {@link WriterSession}, so a job that one session returns unfinished
+ * keeps its position among the jobs of its persistence id. The queue also schedules the writer's
+ * own <em>sweeps</em>, which are requests that remove the keys of deleted data in the background.
  */
 final class JobQueue {
 
-  /** After so many sessions have ended under a request, its client gets the error. */
+  /**
+   * The maximum number of attempts to execute a job. When this many sessions have stopped while
+   * they were executing the job, its client receives the error.
+   */
   private static final int MAX_ATTEMPTS = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(JobQueue.class);
@@ -40,23 +50,33 @@ final class JobQueue {
   private final Deque<WriterRequest> ready = new ArrayDeque<>();
 
   /**
-   * The end of each id's chain of {@link WriterRequest#next}. Only the first of a chain is ready or
-   * under way. An id without requests has no entry.
+   * The last job of each persistence id. The jobs of an id are chained through {@link
+   * WriterRequest#next}, and only the first job of a chain is ready or in progress. An id without
+   * jobs has no entry.
    */
   private final Map<String, WriterRequest> lastById = new LinkedHashMap<>();
 
   private final Map<Workload, QueueBudget.Account> accounts;
   private final QueueBudget budget;
 
-  /** The ids that wait for their turn to sweep. One sweeps at a time, so that writes pass. */
+  /**
+   * The sweeps that have not been started yet, by persistence id. These sweeps run one at a time,
+   * so that they do not hold up the writes of clients.
+   */
   private final Map<String, Sweep> unswept = new LinkedHashMap<>();
 
   private boolean isSweeping;
 
-  /** After a failure, a job may be in no place or in two, so the checks of this class end. */
+  /**
+   * True once {@link #abandon} has been called. After an exception, a job may be held by no
+   * component or by two, so the checks that a job is returned and answered only once are disabled.
+   */
   private boolean isAbandoned;
 
-  /** The reads that wait for a sweep of an id. */
+  /**
+   * The reads that wait for a sweep, by the persistence id that is being swept. See {@link
+   * #repeatAfterSweep}.
+   */
   private final Map<String, List<WriterRequest>> afterSweep = new LinkedHashMap<>();
 
   JobQueue(QueueBudget budget, int groups) {
@@ -83,8 +103,9 @@ final class JobQueue {
   }
 
   /**
-   * The error is not {@link Overloaded}, after which the client would repeat the request, and pause
-   * the queries that the view needs in order to catch up.
+   * Adds the request of a reader that waits for a view, or rejects it if too many readers are
+   * waiting. The error is deliberately not {@link Overloaded}. After that error, the client would
+   * retry the request, and would pause the very queries that the view needs in order to catch up.
    */
   private void offerWait(WriterRequest job) {
     if (budget.tryAddWaitingReader()) {
@@ -98,7 +119,11 @@ final class JobQueue {
     }
   }
 
-  /** If the sweep fails, its mark stays, and the next epoch resumes it. */
+  /**
+   * Schedules a sweep, which removes the keys that a deletion has left for one persistence id. If
+   * the sweep fails, the stored marker that the id needs a sweep remains, and the next writer
+   * session resumes the sweep.
+   */
   void sweep(Sweep request) {
     unswept.put(request.persistenceId(), request);
     if (!isSweeping) {
@@ -113,14 +138,20 @@ final class JobQueue {
     }
   }
 
-  /** Unlike {@link #offer}, it passes a full queue, which must not stop the sweeps. */
+  /**
+   * Adds a sweep that the writer itself has requested, and runs {@code onEnd} when the sweep has
+   * succeeded or failed. Unlike {@link #offer}, this method ignores the memory limit, because a
+   * full queue must not stop the sweeps.
+   */
   void addOwn(Sweep request, Runnable onEnd) {
     add(new WriterRequest(RequestSender.LOCAL, request, (result, failure) -> onEnd.run()));
   }
 
   /**
-   * Makes a read ready again when the large change of its view is applied. A sweep of the view's id
-   * follows the write that does that, or does it itself. If the sweep fails, so does the read.
+   * Postpones a read of a view until the view's large change (a commit that spans several batches)
+   * has been applied completely. To wait for that, this method queues a sweep for the view's
+   * persistence id. The sweep either runs after the write that applies the change, or applies the
+   * change itself. If the sweep fails, the read fails too.
    */
   void repeatAfterSweep(WriterRequest read, String id) {
     if (afterSweep.putIfAbsent(id, new ArrayList<>()) == null) {
@@ -160,7 +191,11 @@ final class JobQueue {
     return ready.element();
   }
 
-  /** The holder must pass the job to {@link #end}, {@link #repeat} or {@link #retry}, once. */
+  /**
+   * Removes and returns the next ready job, and records {@code holder} as responsible for it. The
+   * holder must pass the job exactly once to {@link #end}, {@link #repeat}, {@link
+   * #repeatAfterSweep} or {@link #retry}.
+   */
   WriterRequest takeReady(Object holder) {
     var job = ready.remove();
     Invariant.check(job.holder == null, "a job that is ready must have no holder");
@@ -173,18 +208,27 @@ final class JobQueue {
     job.holder = null;
   }
 
-  /** The number of unanswered jobs that {@code holder} has taken. It visits all jobs. */
+  /**
+   * Returns the number of unanswered jobs that {@code holder} has taken. This method iterates over
+   * all jobs.
+   */
   long countHeldBy(Object holder) {
     return unanswered.stream().filter(job -> job.holder == holder).count();
   }
 
-  /** Makes a job ready again that has done a part of its work. */
+  /**
+   * Makes a job ready again, without counting an attempt. This is for a job that has done only part
+   * of its work, or has been postponed.
+   */
   void repeat(WriterRequest job) {
     takeBack(job);
     ready.add(job);
   }
 
-  /** Makes a job ready again that has had no effect, or gives it up. */
+  /**
+   * Queues a job again after an attempt that had no effect. After {@link #MAX_ATTEMPTS} attempts,
+   * fails the job with {@code reason} instead.
+   */
   void retry(WriterRequest job, RaftException reason) {
     takeBack(job);
     if (++job.attempts >= MAX_ATTEMPTS) {
@@ -197,8 +241,10 @@ final class JobQueue {
   }
 
   /**
-   * Lets the next request of a job's id begin. A read that has its result only waits for a round
-   * trip to a quorum. If each waited for its own, the reads of one id could pile up without end.
+   * Allows the next job for the same persistence id to start. For a read, this method is called as
+   * soon as the result is known, because the read then only waits for a quorum to confirm that the
+   * writer is still current. If each read delayed the next read by such a round trip, the reads of
+   * one id could pile up without limit.
    */
   void releaseId(WriterRequest job) {
     if (job.next != null) {
@@ -216,14 +262,20 @@ final class JobQueue {
     }
   }
 
-  /** Fails all jobs, wherever they are. The queue can't be used afterwards. */
+  /**
+   * Fails all unanswered jobs, including those that are in progress. The queue cannot be used
+   * afterwards.
+   */
   void abandon(RaftException reason) {
     isAbandoned = true;
     unswept.clear();
     List.copyOf(unanswered).forEach(job -> end(job, null, reason));
   }
 
-  /** Answers a job, and releases its memory and the next request of its id. */
+  /**
+   * Answers a job with a result or a failure, releases its memory, and allows the next job for its
+   * persistence id to start.
+   */
   void end(WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
     if (!unanswered.remove(job)) {
       Invariant.check(isAbandoned, "a job must be answered only once");
@@ -243,7 +295,9 @@ final class JobQueue {
     try {
       job.callback.accept(result, failure);
     } catch (Invariant.Violation bug) {
-      throw bug; // The queue has callbacks of its own, which move other jobs.
+      // Rethrow, because the violation may come from one of the queue's own callbacks, which move
+      // other jobs.
+      throw bug;
     } catch (RuntimeException e) {
       LOG.error("The callback of a request to the event store has failed.", e);
     }

@@ -7,19 +7,26 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Feeds the steps of large snapshots into the pipeline a few at a time, so that other writes pass
- * between them. A snapshot is in no feed, so only its last step needs a place in the order.
+ * Adds large snapshots of entities to the {@link BatchPipeline} a few steps at a time, so that they
+ * do not block other writes. A step is a set of puts and deletes that fits into one batch, and a
+ * large snapshot needs several steps.
+ *
+ * <p>Other writes can be committed between those steps, because no query delivers snapshots. Only
+ * the last step, which completes the snapshot, needs a position in the order of offsets.
  */
 final class LargeSnapshots {
 
-  /** Half of the batches that may be in flight, which leaves the other half to other writes. */
+  /**
+   * The maximum number of uncommitted snapshot steps in the pipeline. It is half the number of
+   * batches that may be in flight, which leaves the other half to other writes.
+   */
   static final int MAX_UNCOMMITTED = 2;
 
   private final BatchPipeline<?> pipeline;
   private final Deque<Pending> pending = new ArrayDeque<>();
   private final Deque<Long> uncommittedBatches = new ArrayDeque<>();
 
-  /** How many steps of the first snapshot are in the pipeline. */
+  /** The number of steps of the first pending snapshot that have been added to the pipeline. */
   private int fed;
 
   private record Pending(
@@ -30,7 +37,10 @@ final class LargeSnapshots {
   }
 
   /**
-   * @param finish adds the remaining steps to the pipeline as an ordinary write
+   * Queues a large snapshot. {@link #advance} adds its steps to the pipeline.
+   *
+   * @param finish receives the remaining steps (usually just the last one), and adds them to the
+   *     pipeline as an ordinary write
    */
   void add(WriterRequest job, List<Mutations> steps, Consumer<List<Mutations>> finish) {
     pending.add(new Pending(job, steps, finish));
@@ -50,8 +60,11 @@ final class LargeSnapshots {
   }
 
   /**
-   * Lets nothing pass the snapshots any more, if one of them comes from one of these nodes.
-   * Otherwise a snapshot of an evicted node could be stored after the fencing.
+   * Immediately adds the remaining steps of the pending snapshots to the pipeline, up to the last
+   * snapshot that was sent by one of the evicted nodes. Otherwise, such a snapshot could be stored
+   * after the step that fences its node (see {@link NodeFencing}).
+   *
+   * @param evicted the uids of the evicted nodes
    */
   void finishBeforeFencing(List<Long> evicted) {
     while (pending.stream().anyMatch(snapshot -> evicted.contains(snapshot.job().sender.uid()))) {

@@ -10,25 +10,28 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Finds a time such that a replica has every write that was acknowledged before it. The plan for
- * the recovery of a lost quorum shows this time.
+ * Determines from a peer's Raft log a time such that the peer has every write that was acknowledged
+ * before that time. When an event group has lost its quorum, the recovery plan shows this time to
+ * the operator, as an indication of which writes may be lost.
  *
- * <p>The time of the last write in the log is no such bound. A leader that is cut off may append a
- * write at 10:00:02, although its successor has acknowledged another write at 10:00:01. Only the
- * time of a committed write is safe: whatever was acknowledged before that write was created
- * precedes it in the log.
+ * <p>The time of the last write in the log is not such a bound. A partitioned leader may append a
+ * write at 10:00:02, although the next leader has already acknowledged another write at 10:00:01.
+ * Only the time of a committed write is safe, because every write that was acknowledged before that
+ * write was created precedes it in the log.
  *
- * <p>A peer forgets its commit index when it restarts, and can't learn it again without a leader.
- * But the log itself proves some commits. A writer proposes each batch only once, and has at most
- * {@link BatchPipeline#MAX_IN_FLIGHT} batches in flight. With a limit of 4, batch 14 therefore
- * shows that batch 10 of the same epoch is committed.
+ * <p>A peer forgets its commit index when it restarts, and cannot learn it again without a leader.
+ * However, the log itself proves that some batches are committed. A writer proposes each batch only
+ * once, and has at most {@link BatchPipeline#MAX_IN_FLIGHT} batches in flight. With a limit of 4,
+ * the presence of batch 14 therefore proves that batch 10 of the same epoch (the same writer
+ * session) is committed.
  */
 public final class LastCommittedWrite {
   private LastCommittedWrite() {}
 
   /**
-   * The time in milliseconds since 1970. Empty if the end of the peer's log has no event or durable
-   * state that is surely committed.
+   * Returns the time of the peer's last write that is certainly committed, in milliseconds since
+   * 1970. Returns empty if the log entries in {@code details} contain no event or durable state
+   * that is certainly committed.
    */
   public static Optional<Long> timeIn(PeerDetails details) {
     var batches = new ArrayList<Batch>();
@@ -51,10 +54,10 @@ public final class LastCommittedWrite {
   }
 
   /**
-   * How many of the first batches are surely committed.
+   * Returns the length of the prefix of {@code batches} that is certainly committed.
    *
-   * @param batches in the order of the log
-   * @param upToCommitIndex how many of them the peer's commit index covers
+   * @param batches the batches in log order
+   * @param upToCommitIndex the number of these batches that the peer's commit index covers
    */
   static int countCommitted(List<Batch> batches, int upToCommitIndex) {
     var lastOfEpoch = new TreeMap<Long, Long>();

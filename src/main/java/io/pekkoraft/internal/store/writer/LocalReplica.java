@@ -11,16 +11,26 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A peer in this actor system, and its data. Each callback is called once, on any thread. */
+/**
+ * The writer's access to the Raft peer of its group in this actor system, and to that peer's stored
+ * data. Each callback is called once, on an arbitrary thread, with either a result or a failure.
+ */
 public interface LocalReplica {
-  /** Proposes a command to this peer and no other, once, in the order of the calls. */
+  /**
+   * Proposes a command to this peer. The command is neither retried nor redirected to another peer.
+   * Commands are proposed in the order of the calls.
+   */
   void propose(Command<Fence> command, BiConsumer<@Nullable Fence, @Nullable Throwable> callback);
 
-  /** Reads the fence linearizably. */
+  /**
+   * Performs a linearizable read of the group's {@link Fence}, which records the current writer's
+   * epoch and the last accepted batch.
+   */
   void readFence(BiConsumer<@Nullable Fence, @Nullable Throwable> callback);
 
   /**
-   * Runs {@code reader} on a read handle that includes the batch with the number {@code minBatch}.
+   * Runs {@code reader} on a thread for the given workload. The reader sees a state of the stored
+   * data that includes at least the batch with the number {@code minBatch}.
    */
   <T> void read(
       Workload workload,
@@ -28,10 +38,15 @@ public interface LocalReplica {
       Function<ReadHandle, T> reader,
       BiConsumer<@Nullable T, @Nullable Throwable> callback);
 
-  /** Why no data should be added now; empty unless a disk is nearly full. */
+  /**
+   * Returns the reason why writes that add data must be rejected now, or empty if they are allowed.
+   * There is a reason only while a disk of the group is nearly full.
+   */
   Optional<String> writeRefusal();
 
-  /** Throws {@link CommandRefused} if there is a {@link #writeRefusal}. */
+  /**
+   * Throws {@link CommandRefused} if a disk is nearly full, as reported by {@link #writeRefusal}.
+   */
   default void requireDiskSpace() {
     var refusal = writeRefusal();
     if (refusal.isPresent()) {
@@ -39,14 +54,23 @@ public interface LocalReplica {
     }
   }
 
-  /** Why the node is closed for writes; empty if it is open. */
+  /**
+   * Returns the reason why this node is closed for writes, for example so that a standby cluster
+   * can take over, or empty if the node is open.
+   */
   default Optional<String> whyClosed() {
     return Optional.empty();
   }
 
-  /** Whether the peer takes requests. A leader that stops reports no change of its role. */
+  /**
+   * Returns true if the peer's actor is running and accepts requests. The writer needs this check
+   * because a leader that stops does not report a role change.
+   */
   boolean isRunning();
 
-  /** See {@link ReplicaStore#markDamaged}. */
+  /**
+   * Reports that the replica's data is corrupt, which stops the replica. See {@link
+   * ReplicaStore#markDamaged}.
+   */
   void markDamaged(String problem);
 }

@@ -6,26 +6,36 @@ import io.pekkoraft.internal.store.schema.FencedNodes;
 import java.util.List;
 
 /**
- * Shuts out the nodes that the cluster has evicted (downed), but which may still be running.
+ * Makes a {@link WriterSession} reject the requests of nodes that the cluster has evicted (downed),
+ * but that may still be running. Such a node is called <em>fenced</em>.
  *
- * <p>Example: node A is evicted, and one of its entities restarts on node B, where it recovers the
- * events 1 to 5. If A's delayed write of event 6 were stored after that, the new actor would not
- * know of it. So B's recovery names the evicted nodes. The writer refuses their requests from then
- * on, and stores that decision in a batch. The recovery waits for the commit of this batch, and so
- * sees each write of A that is ever stored.
+ * <p>For example, node A is evicted, and one of its entities restarts on node B, where it recovers
+ * the events 1 to 5. If a delayed write of event 6 from A were stored after that, the new actor
+ * would not know about the event. B's recovery request therefore lists the evicted nodes. The
+ * writer rejects their requests from then on, and stores this decision in a batch. The recovery
+ * waits until that batch is committed, and so sees every write from A that will ever be stored.
  */
 final class NodeFencing {
   private final WriteSequencer sequencer;
   private final LargeSnapshots snapshots;
   private final BatchPipeline<?> pipeline;
 
-  /** The nodes whose requests are refused. It is ahead of the store until the commit. */
+  /**
+   * The nodes whose requests are rejected. This set is ahead of the stored set until {@link
+   * #fencingBatch} is committed.
+   */
   private FencedNodes fenced;
 
-  /** The batch that stores {@link #fenced}; 0 if this session has not changed it. */
+  /**
+   * The number of the batch that stores {@link #fenced}, or 0 if this session has not changed the
+   * set.
+   */
   private long fencingBatch;
 
-  /** The last argument of {@link #learn}. The object changes only with its content. */
+  /**
+   * The list that was last passed to {@link #learn}. The caller passes the same list instance until
+   * the evictions change, so comparing references is enough.
+   */
   private List<Eviction> knownEvictions = List.of();
 
   NodeFencing(
@@ -39,7 +49,10 @@ final class NodeFencing {
     this.pipeline = pipeline;
   }
 
-  /** Fences the evicted nodes that this node knows of, without waiting for a recovery. */
+  /**
+   * Fences the evicted nodes that this node knows of, without waiting for an entity's recovery
+   * request to list them.
+   */
   void learn(List<Eviction> evictions) {
     if (evictions != knownEvictions) {
       knownEvictions = evictions;
@@ -48,9 +61,10 @@ final class NodeFencing {
   }
 
   /**
-   * Fences the nodes with these uids, unless they are fenced already.
+   * Fences the nodes with the given uids, unless they are already fenced.
    *
-   * @return whether all fencing so far is committed. Until then, no request may begin
+   * @return true if all fencing decisions so far are committed. Until then, the session must not
+   *     start to execute any request
    */
   boolean ensureFenced(List<Long> evicted) {
     if (!fenced.containsAll(evicted)) {
@@ -65,7 +79,7 @@ final class NodeFencing {
     return fenced.containsAll(List.of(sender.uid()));
   }
 
-  /** See {@link FencedNodes#requireAbsent}. */
+  /** Throws an exception if the sender's node is fenced. See {@link FencedNodes#requireAbsent}. */
   void requireNotFenced(RequestSender sender) {
     fenced.requireAbsent(sender);
   }

@@ -23,7 +23,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
-/** A peer's actor and its part of the node's store. */
+/**
+ * The production implementation of {@link LocalReplica}. It sends proposals and reads of the fence
+ * to the local peer's actor, and reads data directly from the peer's replica in the {@link
+ * NodeStore}.
+ */
 final class PeerReplica implements LocalReplica {
   private final PeerRegistry registry;
   private final LocalAsk ask;

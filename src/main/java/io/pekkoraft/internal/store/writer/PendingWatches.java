@@ -17,15 +17,26 @@ import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
 /**
- * Holds the {@link Watch}es of the reading nodes. A watch is a request that waits at the writer for
- * the next write, or for a watermark. Its reply has the new entries of the subscribed feeds. The
- * number of watches does not depend on the number of queries.
+ * Holds the {@link Watch} requests that wait at a group's writer. A watch is a long poll through
+ * which a node that runs queries learns about the group's progress. It waits either for the next
+ * write, or until the {@link Watermark} has reached a given offset.
+ *
+ * <p>A watch can subscribe to feeds. A feed is the ordered sequence of entries that one query
+ * reads, such as all events with one tag. The reply then contains pages with the new entries of
+ * those feeds. A node's live queries share a watch, so the number of watches does not grow with the
+ * number of queries.
  */
 final class PendingWatches {
-  /** An answer after this time shows the reader that the leader is still there. */
+  /**
+   * The maximum time for which a watch is held. The watch is then answered even if nothing has
+   * changed, which shows the reading node that the leader is still alive.
+   */
   static final Duration MAX_HOLD = Duration.ofSeconds(2);
 
-  /** Adds the pages to a reply on a reader thread, and then has {@link #onPagesRead} called. */
+  /**
+   * Reads the new entries of the subscribed feeds on a thread that may read the store, adds them to
+   * the reply, and then causes {@link #onPagesRead} to be called in the writer's actor.
+   */
   interface PageReader {
     void read(WriterRequest job, Watch watch, GroupProgress progress);
   }
@@ -39,16 +50,24 @@ final class PendingWatches {
   private final PageReader pages;
   private final RecentWrites writes;
 
-  /** For each held watch that waits for the next write. */
+  /**
+   * The matcher of each held watch that waits for the next write. It tracks which of the watch's
+   * subscribed feeds have changed.
+   */
   private final Map<WriterRequest, SubscriptionMatcher> matchers = new LinkedHashMap<>();
 
-  /** The watches that are due, and whose pages are being read. */
+  /**
+   * The watches that are about to be answered, and whose pages of new entries are still being read.
+   */
   private final Set<WriterRequest> awaitingPages = new LinkedHashSet<>();
 
   private boolean isTimerSet;
 
   /**
-   * @param startTimer has {@link #answerAll} called after {@link #MAX_HOLD}
+   * Creates an instance without held watches for one writer session.
+   *
+   * @param startTimer starts a timer that causes {@link #answerAll} to be called after {@link
+   *     #MAX_HOLD}
    */
   PendingWatches(
       Runnable startTimer,
@@ -77,7 +96,10 @@ final class PendingWatches {
     }
   }
 
-  /** One timer serves all watches, so a watch may be held for less than {@link #MAX_HOLD}. */
+  /**
+   * Answers all held watches when the timer expires. All watches share one timer, so a watch may
+   * have been held for less than {@link #MAX_HOLD}.
+   */
   void answerAll() {
     isTimerSet = false;
     held.forEach(this::answer);
@@ -89,9 +111,11 @@ final class PendingWatches {
   }
 
   /**
-   * Answers the watches whose condition holds, and raises the watermark for the others.
+   * Raises the watermark towards the offsets that the held watches wait for, and answers each watch
+   * whose condition is met.
    *
-   * @param propose see {@link Watermark#raiseTo}
+   * @param propose adds a step to the pipeline, and returns the number of its batch. See {@link
+   *     Watermark#raiseTo}
    */
   void advance(ToLongFunction<Mutations> propose) {
     for (var waiting = held.iterator(); waiting.hasNext(); ) {
@@ -133,8 +157,9 @@ final class PendingWatches {
   }
 
   /**
-   * The pages end at the last committed offset. No later writer can add an entry to them, so the
-   * reply needs no confirmation by a quorum.
+   * Answers a watch, after reading the new entries of its subscribed feeds if necessary. The pages
+   * extend only to the last committed offset. No later writer can add an entry to that range, so
+   * the reply needs no confirmation by a quorum.
    */
   private void answer(WriterRequest job) {
     var watch = (Watch) job.request;
@@ -148,7 +173,10 @@ final class PendingWatches {
     }
   }
 
-  /** Sends the reply, unless the watch was drained meanwhile. */
+  /**
+   * Sends the reply once its pages have been read, unless {@link #drain} has removed the watch in
+   * the meantime.
+   */
   void onPagesRead(WriterRequest job, GroupProgress progress) {
     if (awaitingPages.remove(job)) {
       jobs.end(job, progress, null);

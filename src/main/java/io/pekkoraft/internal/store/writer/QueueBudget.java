@@ -4,24 +4,27 @@ import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.store.Workload;
 
 /**
- * The memory for the requests in all writers of a node. Half of it is divided among the queues, one
- * for each group and {@link Workload}, so that none can starve another. They may borrow the other
- * half. A queue with any room takes a request of any size, so large writes are counted apart.
- * Thread-safe.
+ * Limits the memory of the unanswered requests in all writers of a node.
+ *
+ * <p>There is one queue for each event group and {@link Workload} (class of request). Half of the
+ * memory is divided equally among the queues, so that no queue can starve another. Any queue may
+ * borrow from the other half. A queue that has any room left accepts a request of any size, so
+ * large writes have a separate pool of memory. This class is thread-safe.
  */
 public final class QueueBudget {
   private static final long MIN_BYTES = 4 << 20;
 
   /**
-   * The maximum number of readers that wait for views at the writers of one node. Their requests
-   * take at most a quarter of those that a node accepts from other nodes, so writes still pass.
+   * The maximum number of readers that may wait for views (read models that projections fill) at
+   * the writers of one node. The value is a quarter of the number of requests that a node accepts
+   * from other nodes, so waiting readers cannot crowd out writes.
    */
   public static final int MAX_WAITING_READERS = 4096;
 
   private final Pool small;
   private final Pool large;
 
-  /** Guarded by this. */
+  /** The number of readers that currently wait for views. Guarded by this object's monitor. */
   private int waitingReaders;
 
   public QueueBudget(long smallBytes, long largeBytes) {
@@ -30,7 +33,9 @@ public final class QueueBudget {
   }
 
   /**
-   * @param groups how many divide the budget
+   * Creates the account for the queue of one group and workload.
+   *
+   * @param groups the number of event groups that share the budget
    */
   Account open(Workload workload, int groups) {
     return workload == Workload.LARGE_WRITE
@@ -38,7 +43,10 @@ public final class QueueBudget {
         : new Account(small, groups * (Workload.values().length - 1));
   }
 
-  /** Counts a further waiting reader, unless the limit is reached. */
+  /**
+   * Counts one more waiting reader and returns true, or returns false if {@link
+   * #MAX_WAITING_READERS} has been reached.
+   */
   synchronized boolean tryAddWaitingReader() {
     var hasRoom = waitingReaders < MAX_WAITING_READERS;
     waitingReaders += hasRoom ? 1 : 0;
@@ -52,7 +60,10 @@ public final class QueueBudget {
   private static final class Pool {
     final long dividedBytes;
 
-    /** Negative if the last admitted requests were larger than the room that was left. */
+    /**
+     * The number of bytes that the queues can still borrow. It is negative if the last admitted
+     * requests were larger than the remaining room.
+     */
     volatile long spareBytes;
 
     Pool(long bytes) {
@@ -65,7 +76,10 @@ public final class QueueBudget {
     }
   }
 
-  /** The bytes of one queue. For one thread at a time. */
+  /**
+   * Tracks the memory that the requests in one queue use. An account must be used by only one
+   * thread at a time.
+   */
   static final class Account {
     private final Pool pool;
     private final long ownBytes;
@@ -84,7 +98,10 @@ public final class QueueBudget {
       return bytes < ownBytes || pool.spareBytes > 0;
     }
 
-    /** Negative when a request ends. */
+    /**
+     * Adds {@code delta} bytes to the queue's usage, and borrows from the pool or repays it as
+     * necessary. The delta is negative when a request has been answered.
+     */
     void add(long delta) {
       Invariant.check(bytes + delta >= 0, "a queue of %d bytes must not release %d", bytes, -delta);
       var borrowed = Math.max(bytes + delta, ownBytes) - Math.max(bytes, ownBytes);

@@ -12,14 +12,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the reads of a {@link WriterSession} linearizable. They see the local replica, which is
- * outdated if another node has become the writer unnoticed. So each reply waits for a linearizable
- * read of the {@link Fence} (thesis §6.4) that begins after the reply was decided. If the session's
- * epoch is still current then, the reply is sent. All waiting replies share one such read.
+ * Makes the reads of a {@link WriterSession} linearizable. A read is evaluated on the local
+ * replica, which is outdated if another node has become the group's writer without this session
+ * noticing.
  *
- * <p>A {@link WaitingRead} is confirmed before it is decided, so that its reply can leave as soon
- * as the view has committed. That is linearizable too: the session was current after the request
- * had arrived, so each later decision sees all writes that were acknowledged before the request.
+ * <p>Each reply therefore waits for a linearizable Raft read (thesis §6.4) of the {@link Fence},
+ * the state machine that records the epoch of the current writer. That read starts after the reply
+ * was computed. If it shows that the session's epoch is still current, the reply is sent. All
+ * waiting replies share one such read.
+ *
+ * <p>A {@link WaitingRead} (a read that waits for a view to catch up) is confirmed before it is
+ * evaluated, so that its reply can be sent as soon as the view has committed. This order is
+ * linearizable too. The session was current after the request had arrived, so every later
+ * evaluation sees all writes that were acknowledged before the request.
  */
 final class ReadConfirmations {
   private final WriterSession session;
@@ -29,7 +34,10 @@ final class ReadConfirmations {
   private final Consumer<WriterRequest> decide;
   private final BatchingStage<Reply> unconfirmed = new BatchingStage<>(BatchingStage.MIN_IN_FLIGHT);
 
-  /** Has a result or a refusal, or neither if the request is decided after its confirmation. */
+  /**
+   * A reply that waits for its confirmation. It has either a result or a rejection ({@code
+   * refusal}). It has neither if the request is to be evaluated only after the confirmation.
+   */
   record Reply(WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
 
   ReadConfirmations(
@@ -46,9 +54,9 @@ final class ReadConfirmations {
   }
 
   /**
-   * Answers a request that has changed nothing. The answer needs no confirmation if the request
-   * accepts stale data, or if it is the page of a query that reaches the last offset asked for: no
-   * later writer can add an event to that page.
+   * Answers a request that has changed nothing, normally after a confirmation. No confirmation is
+   * needed if the request accepts stale data. Nor is one needed for a page of a query that extends
+   * to the last requested offset, because no later writer can add an event to that page.
    */
   void answer(WriterRequest job, Object result) {
     if (job.request.mayBeStale()
@@ -62,7 +70,10 @@ final class ReadConfirmations {
     }
   }
 
-  /** A refusal, such as that of a wrong sequence number, may rest on outdated data too. */
+  /**
+   * Rejects a request after a confirmation. A rejection, for example because of a wrong sequence
+   * number, needs the confirmation because it too may be based on outdated data.
+   */
   void refuse(WriterRequest job, RuntimeException reason) {
     unconfirmed.waiting.add(new Reply(job, null, reason));
   }
@@ -71,7 +82,10 @@ final class ReadConfirmations {
     unconfirmed.waiting.add(new Reply(job, null, null));
   }
 
-  /** Reads the fence for the waiting replies. The result goes to the session. */
+  /**
+   * Starts a read of the fence for the waiting replies, unless too many such reads are in flight.
+   * The result arrives at the session as a message.
+   */
   void start() {
     unconfirmed.start(Integer.MAX_VALUE, this::readFence);
   }
@@ -83,7 +97,11 @@ final class ReadConfirmations {
             cause -> new ReadFailed(session, cause)));
   }
 
-  /** Sends the replies that a read has confirmed, unless they were drained meanwhile. */
+  /**
+   * Sends the replies that a read of the fence has confirmed, and starts to evaluate the confirmed
+   * requests that have no reply yet. Does nothing if {@link #drain} has removed the replies in the
+   * meantime.
+   */
   void send(List<Reply> replies) {
     if (unconfirmed.finish(replies)) {
       for (var reply : replies) {
@@ -96,7 +114,7 @@ final class ReadConfirmations {
     }
   }
 
-  /** Discards the unconfirmed replies, and hands back their requests. */
+  /** Discards the unconfirmed replies, and passes each of their requests to {@code action}. */
   void drain(Consumer<WriterRequest> action) {
     unconfirmed.drain(reply -> action.accept(reply.job()));
   }

@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The topics and slices of the latest committed writes of entities, without their payloads. They
- * tell the writer which live queries a write concerns, so that the other queries send no request.
+ * Remembers the topics and slices of a group's latest committed entity writes, without their
+ * payloads. A topic is the hash of a tag, an entity type or a persistence id that a query can
+ * select. {@link PendingWatches} uses this history to report which live queries a write concerns,
+ * so that the other queries need not send a request.
  *
- * <p>The commits of views are not recorded. They are in no feed, and must not answer a watch: its
- * node would pause after several useless replies, and get the next event late.
+ * <p>The commits of projections and their views are not recorded. No query delivers them, and they
+ * must not cause a reply to a watch (the long poll of a node's live queries). After several useless
+ * replies, the watching node would pause, and would receive the next event late.
  */
 final class RecentWrites {
   /** The maximum number of remembered topics, for all groups of a node together. */
@@ -29,19 +32,23 @@ final class RecentWrites {
 
   private final int maxChanges;
 
-  /** The newest first. */
+  /** The remembered topics with the offsets of their writes, the newest first. */
   private final Deque<Change> changes = new ArrayDeque<>();
 
   /**
-   * The changes above this offset are remembered: none, until a reader asks. It rises when the
-   * oldest change is dropped. A reader that is further behind fetches all its feeds.
+   * The offset above which all changes are remembered. It is {@code Long.MAX_VALUE} until {@link
+   * #startRemembering} is called, and afterwards rises whenever the oldest change is dropped. A
+   * reader that is behind this offset must fetch the entries for all of its queries.
    */
   private long rememberedAfter = Long.MAX_VALUE;
 
   private long lastOffset;
 
   /**
-   * @param begunAt the last offset of the earlier sessions, whose writes may have changed any feed
+   * Creates an empty history for one writer session.
+   *
+   * @param begunAt the last offset that earlier sessions have written. The topics of their writes
+   *     are unknown, so those writes may concern any query
    */
   RecentWrites(int groups, long begunAt) {
     this.maxChanges = MAX_CHANGES / groups;
@@ -52,7 +59,10 @@ final class RecentWrites {
     return lastOffset;
   }
 
-  /** Remembers the writes from now on. A group without live queries saves that work. */
+  /**
+   * Starts to remember writes, if this has not started yet. A group without live queries never
+   * calls this method, and so avoids the cost.
+   */
   void startRemembering() {
     rememberedAfter = Math.min(rememberedAfter, lastOffset);
   }
@@ -72,8 +82,9 @@ final class RecentWrites {
   }
 
   /**
-   * Visits the writes above an offset. If one of them may be forgotten, it visits none and returns
-   * false, because an incomplete list would make readers skip entries.
+   * Visits the topics of all writes above an offset, and returns true. If any of these writes may
+   * not be remembered, this method visits nothing and returns false, because an incomplete list
+   * would make readers skip entries.
    */
   boolean visitAfter(long offset, Visitor visitor) {
     if (offset < Math.min(rememberedAfter, lastOffset)) {
@@ -88,7 +99,10 @@ final class RecentWrites {
     return true;
   }
 
-  /** The topics of the writes above an offset. Empty if one of these writes may be forgotten. */
+  /**
+   * Returns the distinct topics of the writes above an offset, or empty if any of these writes may
+   * not be remembered.
+   */
   Optional<List<Integer>> topicsAfter(long offset) {
     var topics = new LinkedHashSet<Integer>();
     return visitAfter(offset, (topic, slice) -> topics.add(topic))

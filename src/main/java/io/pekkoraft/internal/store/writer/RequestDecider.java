@@ -17,10 +17,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Applies the {@link RequestRules} to the requests of a {@link WriterSession}, without blocking its
- * actor. Most appends need only the {@link EntityHead} of their persistence id, which holds its
- * sequence numbers. If that is cached, the request is decided at once. Otherwise a reader thread
- * decides it on the stored data, and the decision returns as a message.
+ * Decides the requests of a {@link WriterSession} without blocking the writer's actor. To decide a
+ * request is to evaluate it with the {@link RequestRules}, which yields a result, a rejection, or
+ * changes to write.
+ *
+ * <p>Most appends need only the {@link EntityHead} of their persistence id, which holds its
+ * sequence numbers. If that record is cached, the request is decided immediately. Otherwise,
+ * another thread decides the request on the stored data (see {@link StoreReads}), and the decision
+ * returns to the actor as a message. Requests for the writer's own state are answered from memory.
  */
 final class RequestDecider implements RequestHandler.OfWriterRead {
   private final HeadCache heads;
@@ -31,7 +35,10 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   private final BiConsumer<WriterRequest, RequestDecision<?>> onDecided;
 
   /**
-   * @param onDecided is called in the actor, once for each request that is not drained
+   * Creates the decider for one writer session.
+   *
+   * @param onDecided receives each decision in the writer's actor. It is called once for each
+   *     request, unless {@link #drain} removes the request first
    */
   RequestDecider(
       HeadCache heads,
@@ -80,8 +87,9 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
   }
 
   /**
-   * Passes the waiting requests to the reader threads. A batch reaches the storage engine some time
-   * after its commit, so they are told which batch they must see.
+   * Passes the waiting requests to the threads that read the store. A batch reaches the storage
+   * engine only some time after its commit, so each read first waits until {@code
+   * lastCommittedBatch} is visible.
    */
   void startReads(long lastCommittedBatch) {
     reads.start(lastCommittedBatch);
@@ -96,12 +104,18 @@ final class RequestDecider implements RequestHandler.OfWriterRead {
         });
   }
 
-  /** Caches the head that a request has read or written, if any. It must be committed. */
+  /**
+   * Caches the head record that a request has read or written, if there is one. The record must
+   * already be committed.
+   */
   void cacheHead(WriterRequest job, Optional<EntityHead> head) {
     head.ifPresent(present -> heads.put(job.persistenceId(), present));
   }
 
-  /** Frees the cache, and hands back the undecided requests. */
+  /**
+   * Clears the cache, removes the requests that have not been decided yet, and passes each of them
+   * to {@code action}.
+   */
   void drain(Consumer<WriterRequest> action) {
     heads.clear();
     reads.drain(action);

@@ -1,16 +1,22 @@
 package io.pekkoraft.internal.store.writer;
 
-/** What a {@link WriterSession} does with requests. */
+/**
+ * The state of a {@link WriterSession}, which determines the kinds of requests that the session
+ * executes.
+ */
 enum SessionState {
-  /** Executes reads and writes. */
+  /** The session executes reads and writes. */
   SERVING,
 
   /**
-   * Executes reads, and completes the writes that have their offsets. New writes wait, so that a
-   * backup can see all groups at the same instant.
+   * The session executes reads, and completes the writes that have already been assigned offsets.
+   * New writes wait, so that a backup can see all groups at the same instant.
    */
   PAUSED,
 
-  /** Takes no requests and proposes nothing, but still learns the outcome of its batches. */
+  /**
+   * The session has stopped permanently. It accepts no requests and proposes no batches, but still
+   * learns the outcome of the batches that it has already proposed.
+   */
   ENDED
 }

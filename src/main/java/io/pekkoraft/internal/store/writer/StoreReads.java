@@ -16,9 +16,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Decides requests on the threads that read the store, with a queue for each {@link Workload}. A
- * decision stays valid while it travels back, because {@link JobQueue} lets no other request of its
- * id begin meanwhile.
+ * Decides (evaluates) the requests of a {@link WriterSession} that need stored data. Reading may
+ * block, so the work runs on the store's reader threads, and the decisions return to the writer's
+ * actor as messages. Each {@link Workload} (class of request) has its own queue.
+ *
+ * <p>A decision about a persistence id stays valid while it is on its way back, because {@link
+ * JobQueue} starts no other request for that id in the meantime.
  */
 final class StoreReads {
   private static final int MAX_JOBS_PER_READ = 32;
@@ -72,7 +75,9 @@ final class StoreReads {
   }
 
   /**
-   * Passes on the decisions of a read, unless it was drained. Its other requests are read again.
+   * Passes the decisions of a completed read to {@code onDecided}, unless {@link #drain} has
+   * removed its requests in the meantime. A read stops early once it has read many bytes, so any
+   * requests that it left undecided are queued again.
    */
   void finish(StoreRead read, BiConsumer<WriterRequest, Decided> onDecided) {
     var jobs = read.requests();
@@ -87,8 +92,9 @@ final class StoreReads {
   }
 
   /**
-   * Reads the pages for the reply to a watch. The read does not queue behind the fetches of this
-   * group, because each node has only one watch with subscriptions.
+   * Reads the new entries of a watch's subscribed feeds for the reply to that watch. This read
+   * bypasses the queues, and so does not wait behind the group's other queries. That is affordable
+   * because each node has only one watch with subscriptions.
    */
   void readPages(WriterRequest job, Watch watch, GroupProgress progress) {
     replica.read(

@@ -10,20 +10,31 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds the subscriptions of one held {@link Watch} whose feeds have changed. In a busy group, a
- * watch may be held during thousands of writes to other feeds, so each write is examined only once.
+ * Determines which subscriptions of one held {@link Watch} are affected by new writes. A watch is
+ * the long poll of a node's live queries, and each of its subscriptions selects a feed (the entries
+ * that one query reads) by topic and slice range.
+ *
+ * <p>In a busy group, a watch may be held during thousands of writes to other feeds. The matcher
+ * therefore remembers how far it has examined the {@link RecentWrites}, and examines each write
+ * only once.
  */
 final class SubscriptionMatcher {
   private final Watch watch;
   private final RecentWrites writes;
 
-  /** The positions of the subscriptions in the watch. */
+  /**
+   * For each topic hash, the indexes of the matching subscriptions in the watch's list of
+   * subscriptions.
+   */
   private final Map<Integer, List<Integer>> positionsByTopic = new LinkedHashMap<>();
 
   private final BitSet changed = new BitSet();
   private long examinedTo;
 
-  /** True if the writer has forgotten a write before it was examined. */
+  /**
+   * True if a write may have been missing from {@link RecentWrites} when it was to be examined. Any
+   * subscribed feed may then have changed.
+   */
   private boolean hasMissedWrite;
 
   SubscriptionMatcher(Watch watch, RecentWrites writes) {
@@ -36,15 +47,19 @@ final class SubscriptionMatcher {
     }
   }
 
-  /** Whether a committed write may have changed a subscribed feed. */
+  /** Returns true if a committed write may have changed one of the subscribed feeds. */
   boolean hasMatch() {
     examineNewWrites();
     return hasMissedWrite || !changed.isEmpty();
   }
 
-  /** Returns an update without a page for each subscription, or none if a write was missed. */
+  /**
+   * Returns one update for each subscription, which states whether its feed has changed and
+   * contains no page of entries yet. Returns an empty list if a write was missed, because the
+   * changes are then unknown.
+   */
   List<Update> updates() {
-    examineNewWrites(); // A write may have committed since the last check of the held watches.
+    examineNewWrites(); // A write may have committed since the held watches were last checked.
     var updates = new ArrayList<Update>();
     for (var position = 0; position < watch.subscriptions().size(); position++) {
       updates.add(new Update(changed.get(position), Optional.empty()));

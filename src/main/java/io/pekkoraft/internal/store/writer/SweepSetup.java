@@ -8,23 +8,32 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the {@link Sweeper}s of a node share.
+ * The settings and timing rules that all {@link Sweeper}s of a node share. A sweeper removes the
+ * keys of deleted events, but retains them for a limited time if a projection has not processed the
+ * events yet.
  *
- * @param maxHold how long a deletion waits for projections
- * @param startNanos when this node has started, by the monotonic clock
+ * @param maxHold the maximum time for which deleted events are retained for projections
+ * @param startNanos the time at which this node started, by the monotonic clock
  */
 public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
   private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
   private static final Duration PAUSE_PER_KEPT_ID = Duration.ofMillis(2);
   private static final Duration GRACE = Duration.ofMinutes(5);
 
-  /** Reads which events the projections of all groups still need. */
+  /**
+   * Reads from all groups how far their projections have progressed, which determines the deleted
+   * events that are still needed.
+   */
   public interface Survey {
     void read(
         boolean mayBeStale, BiConsumer<@Nullable DeletionHolds, @Nullable Throwable> callback);
   }
 
-  /** It grows with what a round has read in vain, so that a long wait costs little. */
+  /**
+   * Returns the pause before a sweeper's next round. The pause grows with the number of persistence
+   * ids that the last round examined but could not sweep, so that retaining many events for a long
+   * time costs little.
+   */
   Duration pauseAfter(long keptIds) {
     return Collections.min(
         List.of(MIN_PAUSE.plus(PAUSE_PER_KEPT_ID.multipliedBy(keptIds)), maxPause()));
@@ -34,12 +43,21 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
     return maxHold.dividedBy(16);
   }
 
-  /** A round expires the deletions of this age, since the next one could be too late for them. */
+  /**
+   * Returns the age at which deleted events are removed even if a projection still needs them. It
+   * is {@link #maxHold} minus the longest pause between rounds, because the next round could
+   * otherwise be too late to meet that limit.
+   */
   Duration expiry() {
     return maxHold.minus(maxPause());
   }
 
-  /** After a long stop or a restore, all deletions are old, and the projections yet to start. */
+  /**
+   * Returns true if, at the monotonic time {@code nanos}, the node is still in the grace period
+   * after its start, during which deletions do not expire because of their age. After a long
+   * downtime or a restore, all deletions are old, but the projections have not had a chance to run
+   * yet.
+   */
   boolean isStarting(long nanos) {
     return nanos - startNanos < Collections.min(List.of(GRACE, maxHold.dividedBy(4))).toNanos();
   }

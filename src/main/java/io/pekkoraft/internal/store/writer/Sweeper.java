@@ -20,8 +20,17 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * Removes the deleted events that a group has held back, as soon as the projections have processed
- * them or the wait has ended. It belongs to a {@link WriterSession}, and works in rounds:
+ * Removes the deleted events of one group that were retained for projections, as soon as the
+ * projections have processed them or the retention time has expired.
+ *
+ * <p>A deletion hides events from their entity at once. If their keys were also removed at once, a
+ * projection that is behind would miss the events. The keys therefore stay for a limited time, and
+ * identifiers call such events "held" or "held back". A <em>sweep</em> is a request that removes
+ * the keys for one persistence id. A deletion is identified by the offset of its write.
+ *
+ * <p>A sweeper belongs to a {@link WriterSession}, and works in rounds. Each round reads the
+ * progress of all projections, and then pages through the persistence ids that have retained
+ * events:
  *
  * <pre>
  * IDLE ──▶ PAUSING ──▶ reads the projections ──▶ reads a page of held ids ──▶ sweeps them
@@ -29,14 +38,15 @@ import java.util.function.LongSupplier;
  *  └──────────┴──────────────────────────────────────────┴────────────────────────┘
  * </pre>
  *
- * <p>The reply with the projections carries the logical clocks of their groups. So a sweep follows
- * the commits that have allowed it in the one order, and no restore has it without them.
+ * <p>The replies that report the projections' progress carry the logical clocks of their groups. A
+ * sweep therefore gets a higher offset than the projection commits that allowed it, so a restore to
+ * a point in time never includes the sweep without those commits.
  */
 final class Sweeper {
   private static final int IDS_PER_PAGE = 64;
 
   private enum Phase {
-    /** No id has deleted events with keys. */
+    /** No persistence id has deleted events whose keys are still stored. */
     IDLE,
     PAUSING,
     IN_ROUND
@@ -52,24 +62,36 @@ final class Sweeper {
 
   private Phase phase = Phase.IDLE;
 
-  /** The offset of the last write that has left deleted events with keys. */
+  /** The offset of the last write after which the keys of deleted events were still stored. */
   private long lastDeletion;
 
-  /** See {@link DeletionHolds#knownTo}. */
+  /**
+   * The offset of the last deletion after which the projections' progress has been read. Later
+   * deletions may concern a projection that has started since. See {@link DeletionHolds#knownTo}.
+   */
   private long knownTo;
 
-  /** The deletions up to this offset are awaited by an erasure. */
+  /**
+   * The offset up to which an erasure (the removal of deleted data from disk) waits for deletions
+   * to be swept.
+   */
   private long awaitedTo;
 
-  /** The deletions up to this offset are forced by an erasure. */
+  /**
+   * The offset up to which a forced erasure has demanded that deletions be swept without waiting
+   * for projections.
+   */
   private long forcedTo;
 
   private Round round = new Round();
 
-  /** The result of the last complete round. */
+  /**
+   * The result of the last complete round: the offset up to which all deletions are swept, and the
+   * projections for which events are still retained.
+   */
   private Held held = new Held(0, List.of());
 
-  /** What a round has found so far. */
+  /** The state and the findings of the current round. */
   private final class Round {
     final long beganAt = lastDeletion;
     final long forced = forcedTo;
@@ -96,7 +118,10 @@ final class Sweeper {
     this.lastBatch = lastBatch;
   }
 
-  /** Call it when a write up to this offset has left deleted events with keys. */
+  /**
+   * Records that the keys of deleted events are still stored after the write at {@code offset}, and
+   * schedules a round if the sweeper is idle.
+   */
   void heldBackAt(long offset) {
     lastDeletion = offset;
     if (phase == Phase.IDLE && !session.hasEnded()) {
@@ -120,8 +145,9 @@ final class Sweeper {
   }
 
   /**
-   * Only a new deletion needs a linearizable read of the projections. Other rounds use stale reads,
-   * which save each group a round of messages to its followers.
+   * Starts a round by reading the progress of the projections. The read must be linearizable only
+   * if there has been a deletion since the last successful read. Other rounds use stale reads,
+   * which save each group a round trip to its followers.
    */
   void beginRound() {
     if (!session.hasEnded()) {
@@ -138,7 +164,11 @@ final class Sweeper {
   }
 
   /**
-   * @param holds empty if a group has not answered. Deletions expire all the same
+   * Continues the round with the first page of persistence ids, once the projections have been
+   * read.
+   *
+   * @param holds the events that the projections still need, or empty if a group has not answered.
+   *     In that case, the round sweeps only the deletions that have expired
    */
   void onProjectionsRead(Optional<DeletionHolds> holds) {
     if (holds.isPresent()) {
@@ -150,7 +180,11 @@ final class Sweeper {
     readPage("");
   }
 
-  /** Offsets advance with the time, also after a clock was set back: see {@link HybridClock}. */
+  /**
+   * Returns the offset up to which deletions no longer wait for projections. If a disk is nearly
+   * full, no deletion waits. The age of a deletion can be computed from its offset, because offsets
+   * advance with the time even after a clock was set back (see {@link HybridClock}).
+   */
   private long expiredTo() {
     if (replica.writeRefusal().isPresent()) {
       return Long.MAX_VALUE;
@@ -183,7 +217,8 @@ final class Sweeper {
         count(found);
       } else {
         round.openSweeps++;
-        // The next round repeats a sweep that fails.
+        // The outcome of the sweep is ignored, because the next round repeats a sweep that has
+        // failed.
         jobs.addOwn(
             new Sweep(found.id(), Optional.of(round.holds)),
             () -> {
@@ -215,7 +250,11 @@ final class Sweeper {
     }
   }
 
-  /** A sweep may have left later events, so only a round that finds nothing is the last. */
+  /**
+   * Records the result of the round, and schedules the next round if necessary. A sweep may leave
+   * the events of later deletions behind, so the sweeper becomes idle only after a round that has
+   * found no retained events, and during which no deletion has occurred.
+   */
   private void endRound() {
     var sweptTo = Math.min(round.beganAt, round.oldestDeletion - 1);
     held = new Held(sweptTo, List.copyOf(round.holders.values()));

@@ -12,23 +12,37 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * A writer's promise to readers that its group commits no further write up to an offset.
+ * Maintains the watermark of a {@link WriterSession}. The watermark is a promise to readers that
+ * the group will commit no further write at or below a certain offset. An offset is the position of
+ * a write in the order of all writes to the event store.
  *
- * <p>A query merges the events of all groups by offset. It may deliver offset 100 of one group only
- * when no other group can still commit 99. It can't wait for their next events, because a group may
- * be idle. So each writer tells the readers its watermark.
+ * <p>A query merges the events of all groups by offset. It may deliver offset 100 from one group
+ * only when no other group can still commit offset 99. The query cannot simply wait for the next
+ * event of every group, because a group may be idle. Each writer therefore reports its watermark to
+ * the readers.
  *
- * <p>The writer keeps the promise by staying below its uncommitted writes, and by advancing its
- * clock. But the next writer, whose clock may be behind, must keep it too. So before a writer
- * promises more than its last committed offset, it commits a <em>ceiling</em>, say 350, and
- * promises at most that. The next writer begins above both. So the promise holds with any clocks,
- * and even if the writer is already deposed.
+ * <p>The writer keeps its promise by holding the watermark below its uncommitted writes, and by
+ * advancing its clock to the watermark. But the next writer, whose clock may be behind, must keep
+ * the promise too. So before a writer promises more than its last committed offset, it commits a
+ * <em>ceiling</em>, for example 350, and then promises at most that offset. The next writer starts
+ * above both the last committed offset and the ceiling. The promise therefore holds regardless of
+ * the clocks, and even if the writer has already been deposed.
+ *
+ * <p>The <em>floor</em> of a write is the clock's value when the write was assigned its offsets.
+ * All offsets of the write are above its floor.
  */
 final class Watermark {
-  /** How far a new ceiling is ahead. More would save batches, and delay the next writer. */
+  /**
+   * How far a new ceiling is ahead of the clock. A larger value would require fewer batches that
+   * raise the ceiling, but would delay the next writer, which waits for its clock to reach the
+   * ceiling.
+   */
   static final long CEILING_AHEAD_MICROS = 250_000;
 
-  /** Bounds the memory. A forgotten span only moves the end of a current query further on. */
+  /**
+   * The maximum size of {@link #spans}, which bounds its memory. Forgetting a span is harmless: it
+   * only moves the end of a current (finite) query to a later offset.
+   */
   private static final int MAX_SPANS = 1024;
 
   private final HybridClock clock;
@@ -36,27 +50,45 @@ final class Watermark {
   /** The {@link #floor} of each uncommitted write, the oldest first. */
   private final Deque<Long> uncommitted = new ArrayDeque<>();
 
-  /** The floors of the latest committed writes with several offsets, by their last offsets. */
+  /**
+   * The offset ranges of the latest committed writes that have several offsets, such as an atomic
+   * write of several events. Each entry maps the last offset of a write to its floor.
+   */
   private final TreeMap<Long, Long> spans = new TreeMap<>();
 
-  /** Above this offset, {@link #spans} is complete. It is itself the end of a write. */
+  /**
+   * The offset above which {@link #spans} is complete. This offset is the last offset of a write,
+   * so it does not split a write.
+   */
   private long spansKnownAfter;
 
-  /** Of the last write in the pipeline; equal to {@link #lastCommitted} if there is none. */
+  /**
+   * The last offset of the newest uncommitted write, or {@link #lastCommitted} if all writes are
+   * committed.
+   */
   private long lastAssigned;
 
-  /** The next writer reads it from the store, so promises up to it need no ceiling. */
+  /**
+   * The last offset of the newest committed write. The next writer reads this offset from the
+   * store, so a promise up to it needs no ceiling.
+   */
   private long lastCommitted;
 
-  /** The committed ceiling. A proposed one must not count: its batch may be lost. */
+  /**
+   * The committed ceiling. A ceiling that has only been proposed must not be used for promises,
+   * because its batch may be lost.
+   */
   private long ceiling;
 
-  /** Above {@link #ceiling} exactly while the batch {@link #ceilingBatch} is uncommitted. */
+  /**
+   * The most recently proposed ceiling. It is above {@link #ceiling} exactly while the batch with
+   * the number {@link #ceilingBatch} is uncommitted.
+   */
   private long proposedCeiling;
 
   private long ceilingBatch;
 
-  /** The highest result of {@link #promise}. Only the checks need it. */
+  /** The highest value that {@link #promise} has returned. It is used only to check invariants. */
   private long highestPromise;
 
   Watermark(HybridClock clock, WriterHandover handover) {
@@ -70,9 +102,10 @@ final class Watermark {
   }
 
   /**
-   * How long a new writer waits for its clock to reach the ceiling. Otherwise its offsets would be
-   * ahead of the time, and a later write on another node could get a lower one, although their
-   * clocks agree.
+   * Returns how long a new writer must wait for its clock to reach the ceiling of the previous
+   * writer, at most {@link #CEILING_AHEAD_MICROS}. Without this wait, the new writer's offsets
+   * would be ahead of the time, and a later write on another node could get a lower offset even
+   * though the clocks of the two nodes agree.
    */
   static Duration delayOfNextWriter(HybridClock clock, WriterHandover handover) {
     var micros =
@@ -80,7 +113,10 @@ final class Watermark {
     return Duration.ofNanos(1000 * Math.max(0, Math.min(micros, CEILING_AHEAD_MICROS)));
   }
 
-  /** The next write takes its offsets above this one. */
+  /**
+   * Returns the floor for a write that is made at the given time. All offsets of the write will be
+   * above this value.
+   */
   long floor(ClusterClock.Moment time) {
     return clock.at(time.baselineMicros());
   }
@@ -89,7 +125,11 @@ final class Watermark {
     return lastAssigned;
   }
 
-  /** Uses up offsets that number blobs or are imported, so that no reader waits for them. */
+  /**
+   * Advances the clock to {@code offset} without registering an uncommitted write, so that no
+   * reader waits for the skipped offsets. This is for offsets that only identify the stored parts
+   * of a large value, and for offsets that belong to an imported history.
+   */
   void skipTo(long offset) {
     clock.observe(offset);
   }
@@ -115,7 +155,10 @@ final class Watermark {
     clock.observe(lastOffset);
   }
 
-  /** Writes commit in the order of their offsets. */
+  /**
+   * Records that the oldest uncommitted write, which ends at {@code lastOffset}, has been
+   * committed. Writes must commit in the order of their offsets.
+   */
   void committed(long lastOffset) {
     Invariant.check(
         lastOffset > lastCommitted,
@@ -132,7 +175,11 @@ final class Watermark {
     }
   }
 
-  /** The lowest offset from {@code offset} on that certainly divides no committed write. */
+  /**
+   * Returns the lowest offset at or above {@code offset} that certainly does not split a committed
+   * write. A finite query can stop there without delivering only some of the events of an atomic
+   * write.
+   */
   long boundaryFrom(long offset) {
     var span = spans.higherEntry(offset);
     return span != null && span.getValue() < offset
@@ -154,24 +201,33 @@ final class Watermark {
     return lastCommitted;
   }
 
-  /** The watermark: the lower of what this writer can keep, and what later writers will keep. */
+  /**
+   * Returns the current watermark. It is the lower of two limits: what this writer can guarantee
+   * given its uncommitted writes and its clock, and what later writers will respect because it is
+   * stored.
+   */
   long promise() {
     var kept = uncommitted.isEmpty() ? clock.now() : uncommitted.getFirst();
     var promised = Math.min(kept, Math.max(lastCommitted, ceiling));
-    // The next write takes its floor from the clock, and so stays above the promise.
+    // Advance the clock to the promise, because the next write takes its floor from the clock and
+    // must stay above the promise.
     clock.observe(promised);
     highestPromise = Math.max(highestPromise, promised);
     return promised;
   }
 
   /**
-   * Moves the watermark towards an offset. One new ceiling at a time is under way.
+   * Moves the watermark towards {@code offset}, by advancing the clock and proposing a higher
+   * ceiling if necessary. At most one new ceiling is uncommitted at a time, so the call may have to
+   * be repeated.
    *
-   * @param propose adds a step to the pipeline, and returns the number of its batch
+   * @param propose adds a step (a set of puts and deletes) to the pipeline, and returns the number
+   *     of its batch
    */
   void raiseTo(long offset, ToLongFunction<Mutations> propose) {
     clock.observe(offset);
-    // Up to the last assigned offset, the commits of the writes move the watermark anyway.
+    // No ceiling is needed up to the last assigned offset, because the commits of the pending
+    // writes will raise the watermark that far.
     if (offset > Math.max(lastAssigned, ceiling) && proposedCeiling == ceiling) {
       proposedCeiling =
           Math.max(offset, Offsets.at(Offsets.microsOf(clock.now()) + CEILING_AHEAD_MICROS));

@@ -15,14 +15,16 @@ import java.util.Optional;
 import java.util.function.IntSupplier;
 
 /**
- * Gives the writes of a {@link WriterSession} their offsets, by which queries order events, and
- * adds them to the pipeline in that order. A write consists of <em>steps</em>: sets of puts and
- * deletes that each fit into a batch. Only a large write has more than one.
+ * Assigns offsets to the writes of a {@link WriterSession}, and adds the writes to the {@link
+ * BatchPipeline} in the order of these offsets. Queries order events by offset. A write consists of
+ * <em>steps</em>, which are sets of puts and deletes that each fit into a batch. Only a large write
+ * has more than one step.
  *
  * <p>Readers need three records to interpret a write: the format version of the data, the offsets
- * that were skipped between two writers ({@link OffsetGaps}), and the time to which an offset
- * belongs ({@link TimeMark}). If the leader fails, any batch may be the last that is committed. So
- * when one of these records changes, it is added before the write that depends on it.
+ * that were skipped between two writers ({@link OffsetGaps}), and the mapping from offsets to times
+ * ({@link TimeMark}). If the leader fails, any batch may be the last one to be committed. So when
+ * one of these records changes, the change is added to the pipeline before the write that depends
+ * on it.
  */
 final class WriteSequencer {
   private final HybridClock clock;
@@ -31,21 +33,31 @@ final class WriteSequencer {
   private final LargeSnapshots snapshots;
   private final Watermark watermark;
 
-  /** The group's format version, including the steps in the pipeline. It never falls. */
+  /**
+   * The group's format version, including any change that is still in the pipeline. It never
+   * decreases.
+   */
   private int storedFormat;
 
-  /** The group's latest mark, including the steps in the pipeline. Empty if it has none yet. */
+  /**
+   * The group's latest {@link TimeMark}, including any change that is still in the pipeline. Empty
+   * if the group has no time mark yet.
+   */
   private Optional<TimeMark> timeMark;
 
-  /** False until the first write of the session, which records the offsets skipped before it. */
+  /**
+   * True once the first write of this session has recorded the range of offsets that were skipped
+   * since the previous writer's last write.
+   */
   private boolean hasRecordedGap;
 
   /**
-   * A write that is being put together. It reserves no offsets, so it may be dropped. Otherwise it
-   * must be added before the next draft begins, which could get the same offsets.
+   * A write that is being assembled. A draft reserves no offsets, so it can simply be discarded. If
+   * it is to be written, it must be passed to {@link #addWrite} before the next draft is created,
+   * because that draft could get the same offsets.
    *
-   * @param change collects the puts and deletes
-   * @param floor all offsets of the write are above it
+   * @param change collects the puts and deletes of the write
+   * @param floor a lower bound: all offsets of the write are above this value
    */
   record Draft(
       WriterRequest job, MutationBuilder change, long floor, ClusterClock.Moment time, int format) {
@@ -58,8 +70,9 @@ final class WriteSequencer {
   /**
    * A write that waits for the commit of its batch.
    *
-   * @param result the reply to the client
-   * @param head the new sequence numbers of the persistence id, if the write changes them
+   * @param result the reply that the client receives after the commit
+   * @param head the new head record (the sequence numbers) of the persistence id, if the write
+   *     changes it
    */
   record PendingWrite(
       WriterRequest job,
@@ -83,15 +96,20 @@ final class WriteSequencer {
     this.timeMark = handover.timeMark();
   }
 
-  /** Begins a write whose offsets lie above all earlier ones. */
+  /**
+   * Creates the draft of a write for {@code job}. The draft's offsets are above those of all
+   * earlier writes.
+   */
   Draft draft(WriterRequest job) {
     if (job.request instanceof ImportSlice imported) {
-      // Events from another journal bring their own offsets, and new ones must lie above those.
+      // Advance the clock, because imported events keep their original offsets, and new offsets
+      // must be above those.
       watermark.skipTo(Offsets.reservedAfter(imported.lastOffset()));
     }
     var time = clock.time().now();
     var floor = watermark.floor(time);
-    // The stored format is the newer one if an earlier writer learned of an upgrade first.
+    // Use the newer of the two versions. The stored version is newer if an earlier writer learned
+    // of an upgrade before this node did.
     var format = Math.max(storedFormat, activeFormat.getAsInt());
     var change =
         new MutationBuilder(
@@ -99,7 +117,11 @@ final class WriteSequencer {
     return new Draft(job, change, floor, time, format);
   }
 
-  /** Adds the steps of a finished draft. Its client gets {@code result} after their commit. */
+  /**
+   * Adds the steps of a finished draft to the pipeline. The steps of a large snapshot are added
+   * gradually by {@link LargeSnapshots}. The client receives {@code result} when all steps are
+   * committed.
+   */
   void addWrite(Draft draft, List<Mutations> steps, Object result) {
     raiseFormatTo(draft.format());
     var lastOffset = draft.change().lastOffset();
@@ -112,8 +134,9 @@ final class WriteSequencer {
   }
 
   /**
-   * Other writes may overtake a large snapshot, but writes must commit in the order of their
-   * offsets. So the snapshot gets a new offset when its last step enters the pipeline.
+   * Adds the remaining steps of a large snapshot to the pipeline, with a new offset. The offset of
+   * the draft cannot be used, because other writes may have overtaken the snapshot, and writes must
+   * commit in the order of their offsets.
    */
   private void finishLargeSnapshot(Draft draft, List<Mutations> remainingSteps, Object result) {
     var time = clock.time().now();
@@ -129,7 +152,8 @@ final class WriteSequencer {
       pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
     }
     var first = Offsets.next(floor, write.job().request.slice());
-    var mark = TimeMark.of(timeMark, first, time); // The same object, for as long as it fits.
+    // Returns the current mark itself if it still fits.
+    var mark = TimeMark.of(timeMark, first, time);
     if (mark != timeMark.orElse(null)) {
       pipeline.addStep(mark.replacing(timeMark, watermark.lastAssigned()));
       timeMark = Optional.of(mark);
@@ -139,7 +163,10 @@ final class WriteSequencer {
         write, steps, new Mutations.WriteMarker(first, write.lastOffset(), time.reading()));
   }
 
-  /** Adds a step of bookkeeping, which needs no offset, and returns the number of its batch. */
+  /**
+   * Adds a bookkeeping step that belongs to no client write and needs no offset, and returns the
+   * number of its batch.
+   */
   long addStep(Mutations step) {
     raiseFormatTo(activeFormat.getAsInt());
     pipeline.addStep(step);

@@ -51,8 +51,15 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writer of one group on one node. It claims the group through the local peer, which succeeds
- * only if that peer leads, and then executes requests in a {@link WriterSession}.
+ * The actor that executes the requests to one event group on this node. Every node can have such an
+ * actor for the group, but only the actor on the leader's node is the group's writer.
+ *
+ * <p>To become the writer, the actor proposes a {@code BeginEpoch} command through the local peer,
+ * which succeeds only if that peer is the leader. Identifiers call this attempt a <em>claim</em>.
+ * The command starts a new <em>epoch</em> in the group's state machine, the {@link Fence}, which
+ * from then on rejects the batches of earlier writers. The actor then reads the state that those
+ * writers have stored (the {@link WriterHandover}), waits for its clock if necessary, and executes
+ * requests in a {@link WriterSession}.
  *
  * <pre>
  * idle ──▶ claiming ──▶ waitingForClock ──▶ writing
@@ -60,17 +67,27 @@ import org.jspecify.annotations.Nullable;
  *  └──────────┴────────────────┴───────────────┘  a failure, or the loss of leadership
  * </pre>
  *
- * <p>A claim also settles the batches that the previous session had in flight, because it fixes the
- * last batch of that epoch. A deposed writer reads the fence until the next writer has claimed. So
- * an outcome stays unknown only if the local peer can't reach a leader in time.
+ * <p>When a session stops, its batches in flight are <em>in doubt</em>: Raft may or may not commit
+ * them. The next {@code BeginEpoch} command resolves the doubt, because it fixes the last batch of
+ * the previous epoch. A deposed writer therefore polls the fence until the next writer has started
+ * its epoch. As a rule, the outcome of a write stays unknown only if the local peer cannot reach a
+ * leader in time.
  */
 final class WriterActor {
-  /** A group may have its quorum while most nodes are down, and then must not wait for them. */
+  /**
+   * The maximum time for which a new writer waits until the node's clock has been checked against
+   * the clocks of other nodes. The wait is limited because a group may have a quorum while most
+   * nodes of the cluster are down, and must then not wait for them.
+   */
   static final Duration CLOCK_PATIENCE = Duration.ofSeconds(2);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-  /** Keeps a lasting error from filling the log with claims. A request causes a claim at once. */
+  /**
+   * The delay after an exception before the actor proposes {@code BeginEpoch} again by itself. The
+   * delay keeps a persistent error from filling the Raft log with these commands. An incoming
+   * request triggers the command without delay.
+   */
   private static final Duration CLAIM_DELAY_AFTER_EXCEPTION = Duration.ofSeconds(1);
 
   private final WriterSetup setup;
@@ -78,16 +95,28 @@ final class WriterActor {
   private JobQueue jobs;
   private final Set<Pause> pauses = new LinkedHashSet<>();
 
-  /** The pauses that wait for the batches in flight. */
+  /**
+   * The pauses whose {@code onDrained} callback has not run yet, because they are waiting for the
+   * batches in flight.
+   */
   private final List<Pause> undrained = new ArrayList<>();
 
-  /** The local peer that was last seen leading. If it is deposed, its refusals name the leader. */
+  /**
+   * The local peer that most recently became the leader. It is kept after the peer is deposed,
+   * because the peer's rejections then identify the new leader.
+   */
   private Optional<LocalReplica> replica = Optional.empty();
 
-  /** The session that has begun last. Once it has ended, its batches may be in doubt. */
+  /**
+   * The most recently started session. After the session has stopped, the outcome of its last
+   * batches may still be unknown.
+   */
   private Optional<WriterSession> lastSession = Optional.empty();
 
-  /** Numbers this actor's claims, so that the late replies of an abandoned one are recognized. */
+  /**
+   * The number of this actor's latest attempt to start an epoch. Replies carry the number, so that
+   * late replies to an abandoned attempt can be ignored.
+   */
   private long lastClaim;
 
   private boolean isFlushQueued;
@@ -110,10 +139,14 @@ final class WriterActor {
   }
 
   /**
-   * An exception may leave offsets, heads and batches half-changed, and a request in no place at
-   * all. So the writer discards the session and the queue, and its next claim reads the truth from
-   * the store. Clients repeat their requests, as after the crash of a leader. A restart of the
-   * actor would also forget the pauses, and that its peer leads.
+   * Recovers from an exception in a message handler. The exception may have left offsets, cached
+   * head records and batches partly updated, and may have lost track of a request. The actor
+   * therefore discards the session and the queue, and reads the correct state from the store when
+   * it starts the next epoch. All pending requests fail with an unknown outcome, and clients retry
+   * them as they do after the crash of a leader.
+   *
+   * <p>Restarting the actor would not be suitable, because it would also forget the pauses and the
+   * fact that the local peer is the leader.
    */
   private Behavior<WriterMessage> onException(RuntimeException cause) {
     jobs.abandon(
@@ -131,14 +164,15 @@ final class WriterActor {
     return idle();
   }
 
-  // The states.
+  // The behaviors for the actor's states.
 
   private Behavior<WriterMessage> idle() {
     return withCommonRules(
         Behaviors.receive(WriterMessage.class)
             .onMessage(Flush.class, flush -> claimForRequests())
             .onMessage(ClaimDue.class, due -> replica.isEmpty() ? becomeIdle() : claim())
-            // If the peer still leads, there is no later writer to wait for.
+            // If batches are still in doubt, try to start a new epoch. If the local peer is still
+            // the leader, no other writer will do so.
             .onMessage(Poll.class, poll -> poll(poll.session()) ? claim() : Behaviors.same()));
   }
 
@@ -169,12 +203,17 @@ final class WriterActor {
                   end(session, WriterSession.superseded());
                   return onLeadershipGained(gained);
                 })
-            // Held watches do not touch the fence, and would not notice the loss.
+            // Stop the session explicitly, because its held watches never read the fence and would
+            // not notice the loss of leadership.
             .onMessage(
                 LeadershipLost.class, lost -> end(session, new NotLeader(Optional.empty()))));
   }
 
-  /** Each reply names its session, so that one that has ended still learns of its batches. */
+  /**
+   * Adds the message handlers that apply in every state. Each reply is passed to the session that
+   * it names rather than to the current session, so that a session that has stopped still learns
+   * the outcome of its batches.
+   */
   private Behavior<WriterMessage> withCommonRules(BehaviorBuilder<WriterMessage> state) {
     return state
         .onMessage(Submit.class, thenFlush(submit -> submit.requests().forEach(jobs::offer)))
@@ -214,7 +253,10 @@ final class WriterActor {
     };
   }
 
-  /** The flush queues behind the messages in the mailbox, so that their writes share a batch. */
+  /**
+   * Sends a {@link Flush} to this actor, unless one is already queued. The flush is processed after
+   * the messages that are now in the mailbox, so their writes can share a batch.
+   */
   private void requestFlush() {
     if (!isFlushQueued) {
       isFlushQueued = true;
@@ -227,7 +269,7 @@ final class WriterActor {
     return idle();
   }
 
-  // Claiming.
+  // Starting an epoch.
 
   private Behavior<WriterMessage> claimForRequests() {
     flushWithoutSession();
@@ -237,7 +279,10 @@ final class WriterActor {
     return jobs.hasReady() ? claim() : Behaviors.same();
   }
 
-  /** Claims without waiting for a request, since a deposed writer may wait for the claim. */
+  /**
+   * Starts a new epoch as soon as the local peer has become the leader. This does not wait for a
+   * request, because a deposed writer may need the new epoch to learn the outcome of its batches.
+   */
   private Behavior<WriterMessage> onLeadershipGained(LeadershipGained gained) {
     replica = Optional.of(gained.leader());
     return claim();
@@ -251,7 +296,11 @@ final class WriterActor {
     return claiming(claim);
   }
 
-  /** No earlier writer can add a batch now, so the handover that is read next stays true. */
+  /**
+   * Handles the commit of the {@code BeginEpoch} command: resolves the batches of the previous
+   * session, and reads the {@link WriterHandover} from the store. No earlier writer can add a batch
+   * from now on, so the state that is read cannot become outdated by their writes.
+   */
   private Behavior<WriterMessage> onClaimed(Claimed claimed) {
     var fence = claimed.fence();
     lastSession.ifPresent(session -> session.settle(fence));
@@ -268,9 +317,13 @@ final class WriterActor {
   }
 
   /**
-   * A store may be ahead of its own peer's log, after a crash or a copy, but never of the group's:
-   * it would take new batches for replayed ones. So if it is ahead of the claim, either a later
-   * writer has written since, or the store does not belong to this log.
+   * Checks that the local store matches the new epoch before the session starts. After a crash or a
+   * replica copy, a store may be ahead of its own peer's log. It must never be ahead of the group's
+   * log, because it would mistake new batches for replays of batches that it already has.
+   *
+   * <p>If the store has more batches than the fence had at the start of the epoch, then either a
+   * later writer has written since, or the store does not belong to this log. Reading the fence
+   * again distinguishes the two cases.
    */
   private Behavior<WriterMessage> onHandoverRead(HandoverRead read) {
     if (read.stored() > read.fence().lastBatch()) {
@@ -300,7 +353,12 @@ final class WriterActor {
     return becomeIdle();
   }
 
-  /** A node that has started with a wrong clock must not take the offsets along. */
+  /**
+   * Starts the session, or first waits for the clock. The writer waits for at most {@code patience}
+   * until the clock has been checked against other nodes, because a node that has started with a
+   * wrong clock must not move the offsets ahead with it. It also waits for the time that {@link
+   * Watermark#delayOfNextWriter} requires.
+   */
   private Behavior<WriterMessage> checkClock(
       Fence fence, WriterHandover handover, Duration patience) {
     var clock = setup.clock();
@@ -316,7 +374,10 @@ final class WriterActor {
     return waitingForClock(fence, handover);
   }
 
-  /** With one key, no message of an abandoned claim can begin the session of a later one. */
+  /**
+   * Schedules the next step of the wait for the clock. All these timers use the same key, so that a
+   * timer of an abandoned attempt to start an epoch cannot start the session of a later attempt.
+   */
   private void scheduleClockTimer(Duration delay, WriterMessage message) {
     mailbox.timers().startSingleTimer(CheckClock.class, message, delay);
   }
@@ -330,7 +391,7 @@ final class WriterActor {
     return replica.orElseThrow();
   }
 
-  // Writing.
+  // Running a session.
 
   private Behavior<WriterMessage> beginSession(Fence fence, WriterHandover handover) {
     requestFlush();
@@ -357,7 +418,7 @@ final class WriterActor {
     return retire(session);
   }
 
-  // Settling the batches of an ended session.
+  // Determining the outcome of the batches of a session that has stopped.
 
   private Behavior<WriterMessage> retire(WriterSession session) {
     if (session.isInDoubt()) {
@@ -367,7 +428,10 @@ final class WriterActor {
     return becomeIdle();
   }
 
-  /** Returns whether the session is still in doubt. */
+  /**
+   * Starts a read of the fence if the session has stopped with batches whose outcome is unknown.
+   * Returns true if there are such batches.
+   */
   private boolean poll(WriterSession session) {
     if (session.isInDoubt()) {
       replica()
@@ -388,9 +452,12 @@ final class WriterActor {
     }
   }
 
-  // Pauses.
+  // Pausing writes for a backup.
 
-  /** The timer ends a pause whose owner never resumes it. */
+  /**
+   * Registers a pause, and starts a timer that resumes the writer in case the requester of the
+   * pause never does.
+   */
   private void onPause(Pause pause) {
     pauses.add(pause);
     undrained.add(pause);
@@ -405,7 +472,8 @@ final class WriterActor {
 
   private Behavior<WriterMessage> flushWithoutSession() {
     isFlushQueued = false;
-    // A batch in doubt may still be committed, so the group is not at rest yet.
+    // Do not report the pauses as drained while a batch is in doubt, because Raft may still commit
+    // it and change the group's data.
     if (lastSession.filter(WriterSession::isInDoubt).isEmpty()) {
       reportDrained();
     }

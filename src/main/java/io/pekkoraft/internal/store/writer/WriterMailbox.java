@@ -8,9 +8,15 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the callbacks of a {@link LocalReplica}, and timers, into messages to the writer. */
+/**
+ * Converts the callbacks of a {@link LocalReplica}, and the expiry of timers, into messages to the
+ * {@link WriterActor}. The writer's state is thereby accessed only from within the actor.
+ */
 record WriterMailbox(ActorRef<WriterMessage> self, TimerScheduler<WriterMessage> timers) {
-  /** The result is thread-safe. */
+  /**
+   * Returns a callback that converts a result or a failure into a message, and sends it to the
+   * writer. The callback may be called from any thread.
+   */
   <T> BiConsumer<@Nullable T, @Nullable Throwable> pipe(
       Function<T, WriterMessage> onSuccess, Function<Throwable, WriterMessage> onFailure) {
     return (result, failure) ->
@@ -20,7 +26,10 @@ record WriterMailbox(ActorRef<WriterMessage> self, TimerScheduler<WriterMessage>
                 : onFailure.apply(ExceptionCauses.unwrapped(failure)));
   }
 
-  /** Replaces a scheduled message of the same class. */
+  /**
+   * Sends {@code message} to the writer after a delay. It replaces any scheduled message of the
+   * same class.
+   */
   void schedule(Duration delay, WriterMessage message) {
     timers.startSingleTimer(message.getClass(), message, delay);
   }

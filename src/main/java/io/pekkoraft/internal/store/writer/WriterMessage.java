@@ -11,7 +11,12 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.DeadLetterSuppression;
 
-/** The protocol of a {@link WriterActor}. */
+/**
+ * The messages of a {@link WriterActor}, which executes the requests to one event group. In these
+ * names, a "claim" is the actor's attempt to become the group's writer by committing a {@code
+ * BeginEpoch} command. That command starts a new epoch in the group's state machine, the {@link
+ * Fence}, and the actor then executes requests in a {@link WriterSession}.
+ */
 sealed interface WriterMessage extends DeadLetterSuppression {
   record Submit(List<WriterRequest> requests) implements WriterMessage {}
 
@@ -19,10 +24,16 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   record LeadershipLost() implements WriterMessage {}
 
-  /** The writer has failed a while ago, and should claim its group even without a request. */
+  /**
+   * A timer message that follows an exception in the writer. It makes the writer try to start a new
+   * epoch even if no request is waiting.
+   */
   record ClaimDue() implements WriterMessage {}
 
-  /** See {@link EventWriter#pause}. Two pauses are never equal. */
+  /**
+   * Pauses writing, as described at {@link EventWriter#pause}. This class is not a record, because
+   * two pauses must never be equal.
+   */
   final class Pause implements WriterMessage {
     final Duration limit;
     final Runnable onDrained;
@@ -35,44 +46,64 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   record Resume(Pause pause) implements WriterMessage {}
 
-  /** Queues behind the messages in the mailbox, so that their requests are decided together. */
+  /**
+   * Makes the writer process the queued requests. The writer sends this message to itself, so that
+   * it arrives after the messages already in the mailbox and their requests are processed together.
+   */
   record Flush() implements WriterMessage {}
 
-  // The steps of a claim, in their order.
+  // The steps of starting an epoch, in the order in which they occur.
 
   sealed interface ClaimStep extends WriterMessage {
-    /** The number of the claim. A reply to an earlier one is ignored. */
+    /**
+     * Returns the number of the attempt to start an epoch that this message belongs to. The writer
+     * ignores messages that belong to an earlier attempt.
+     */
     long claim();
   }
 
   record Claimed(long claim, Fence fence) implements ClaimStep {}
 
   /**
-   * @param stored the last batch in the local store
+   * The state that earlier writers have stored for the new writer has been read from the local
+   * store.
+   *
+   * @param stored the number of the last batch in the local store
    */
   record HandoverRead(long claim, Fence fence, long stored, WriterHandover handover)
       implements ClaimStep {}
 
-  /** Follows only if the store has more batches than the claim has found. */
+  /**
+   * The result of a second read of the fence. That read is made only if the local store has more
+   * batches than the fence had when the epoch started, to find out whether the store is ahead of
+   * the group's log.
+   */
   record StoreCompared(long claim, long stored, Fence latest) implements ClaimStep {}
 
   record ClaimFailed(long claim, Throwable cause) implements ClaimStep {}
 
   /**
-   * @param patience how much longer the writer waits for the clocks of other nodes
+   * A timer message that makes a new writer test again whether its clock has been checked against
+   * the clocks of other nodes.
+   *
+   * @param patience how much longer the writer will wait for that check
    */
   record CheckClock(Duration patience) implements WriterMessage {}
 
   record BeginSession() implements WriterMessage {}
 
-  // The replies to a session. They may arrive after its end, and then settle its batches.
+  // The replies and timer messages for a session. They may arrive after the session has stopped,
+  // and can then still determine the outcome of its batches.
 
   record BatchAnswered(WriterSession session, long batch, Fence fence) implements WriterMessage {}
 
   record BatchFailed(WriterSession session, long batch, Throwable cause) implements WriterMessage {}
 
   /**
-   * @param decided for the first of the requests
+   * A reader thread has evaluated requests against the stored data.
+   *
+   * @param decided the decisions for a prefix of {@code requests}, in the same order. The remaining
+   *     requests must be read again
    */
   record StoreRead(WriterSession session, List<WriterRequest> requests, List<Decided> decided)
       implements WriterMessage {}
@@ -90,18 +121,21 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   record HoldExpired(WriterSession session, WriterRequest job) implements WriterMessage {}
 
-  // The steps of a sweeper's round, in their order.
+  // The steps of one round of the Sweeper, in the order in which they occur.
 
   record SweepDue(Sweeper sweeper) implements WriterMessage {}
 
   /**
-   * @param holds empty if a group has not answered
+   * The {@link Sweeper}'s read of the projections' progress has finished.
+   *
+   * @param holds the deleted events that the projections still need, or empty if a group has not
+   *     answered
    */
   record ProjectionsRead(Sweeper sweeper, Optional<DeletionHolds> holds) implements WriterMessage {}
 
   record HeldFound(Sweeper sweeper, List<HeldEvents.Found> page) implements WriterMessage {}
 
-  // The search for the outcome of an ended session's batches.
+  // Polling the fence for the outcome of the batches of a session that has stopped.
 
   record Poll(WriterSession session) implements WriterMessage {}
 

@@ -10,41 +10,65 @@ import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** A request on its way through the writer, with its callback. The writer calls it a job. */
+/**
+ * A request to the event store that is being processed by a group's writer, together with its
+ * callback and the bookkeeping of the {@link JobQueue}. The writer's code calls it a <em>job</em>.
+ */
 public final class WriterRequest {
   /** An estimate of the memory that a request needs besides its payloads. */
   private static final int OVERHEAD_BYTES = 256;
 
   final RequestSender sender;
 
-  /** Only {@link HeldWaits} replaces it, by a request of the same kind. */
+  /**
+   * The request to execute. Only {@link HeldWaits} replaces it, with a request of the same kind
+   * that continues the wait.
+   */
   EventRequest<?> request;
 
   final BiConsumer<@Nullable Object, @Nullable Throwable> callback;
   final long bytes;
   final Workload workload;
 
-  /** See {@link ReadHandle#reserve}. */
+  /**
+   * Receives the size of each large value before the value is read into memory, and may throw to
+   * reject the request. See {@link ReadHandle#reserve}.
+   */
   final LongConsumer reservation;
 
-  /** The number of epochs that have ended while they executed the request, without an effect. */
+  /**
+   * The number of writer sessions that stopped while they were executing this request, without the
+   * request having taken effect.
+   */
   int attempts;
 
-  /** Whether the later requests of its persistence id wait for it. */
+  /** True while later requests for the same persistence id must wait for this request. */
   boolean holdsId;
 
-  /** Who has taken it from the {@link JobQueue}, and must end or return it. Else null. */
+  /**
+   * The object that has taken this request from the {@link JobQueue}, and must answer it or return
+   * it to the queue. Null if the request has not been taken.
+   */
   @Nullable Object holder;
 
-  /** The next request of the same persistence id. */
+  /**
+   * The next request for the same persistence id, which waits for this request. Null if there is no
+   * such request.
+   */
   @Nullable WriterRequest next;
 
-  /** When the writer has first considered holding the request, by its monotonic clock. */
+  /**
+   * The monotonic time of the first call of {@link #remainingHold}, from which the request's hold
+   * time is counted. Empty before that call.
+   */
   private OptionalLong heldSinceNanos = OptionalLong.empty();
 
   /**
-   * @param callback called once, with the result or the failure; it must not block. The request may
-   *     have taken effect after {@code OutcomeUnknown}, and has not after any other failure
+   * Creates a request that does not reserve memory for the values that it reads.
+   *
+   * @param callback is called once, with the result or the failure, and must not block. After
+   *     {@code OutcomeUnknown}, the request may have taken effect. After any other failure, it has
+   *     not
    */
   public <R> WriterRequest(
       RequestSender sender,
@@ -54,9 +78,12 @@ public final class WriterRequest {
   }
 
   /**
-   * @param reservation gets the size of each large value before it is read, and may throw to refuse
+   * Creates a request that reserves memory for the large values that it reads.
+   *
+   * @param reservation receives the size in bytes of each large value before the value is read, and
+   *     may throw to reject the request
    */
-  @SuppressWarnings("unchecked") // The rules give each request a result of its type.
+  @SuppressWarnings("unchecked") // A decision always has the result type of its request.
   public <R> WriterRequest(
       RequestSender sender,
       EventRequest<R> request,
@@ -67,11 +94,15 @@ public final class WriterRequest {
     this.workload = request.workload();
     this.reservation = reservation;
     this.callback = (BiConsumer<Object, Throwable>) callback;
-    // Idle readers must not fill the queue. A watch is held for a limited time.
+    // Do not count long polls against the memory limit, because idle readers must not fill the
+    // queue. The writer holds such a request only for a limited time.
     this.bytes = request.waits() ? 0 : OVERHEAD_BYTES + request.payloadBytes();
   }
 
-  /** How much longer the writer may hold the request, or zero. The first call starts the hold. */
+  /**
+   * Returns how much longer the writer may hold this request without answering it, or zero if the
+   * hold time has expired. The hold time is counted from the first call.
+   */
   Duration remainingHold(long nowNanos) {
     heldSinceNanos = OptionalLong.of(heldSinceNanos.orElse(nowNanos));
     var remaining =
@@ -79,7 +110,10 @@ public final class WriterRequest {
     return remaining.isNegative() ? Duration.ZERO : remaining;
   }
 
-  /** Only for a request that concerns one persistence id, as all writes do. */
+  /**
+   * Returns the persistence id of the request. This method may be called only for a request that
+   * concerns a single persistence id, as all writes do.
+   */
   String persistenceId() {
     return ((EventRequest.IdRequest<?>) request).persistenceId();
   }

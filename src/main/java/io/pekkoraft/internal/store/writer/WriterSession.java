@@ -39,34 +39,46 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the requests to one group of the event store, such as appends and recoveries, for as
- * long as this node is the group's only writer. It runs in the {@link WriterActor}, without locks.
+ * long as this node is the group's only writer. A session runs inside the {@link WriterActor}, and
+ * so needs no locks.
  *
- * <p>The session checks each request against the local replica, and replicates only the resulting
- * puts and deletes, in numbered batches. That alone would be unsafe: a leader may be deposed
- * without knowing it, and then decides on outdated data. So a session begins with a <em>claim</em>,
- * a Raft command that gives it the next <em>epoch</em>. The group's state machine, the {@link
- * Fence}, accepts only batches of the latest epoch, and without gaps. A write is answered when the
- * fence has accepted its batch, and a read when the fence has shown that the epoch is still
- * current.
+ * <p>The session validates each request against the local replica, and replicates only the
+ * resulting puts and deletes, in numbered batches. That alone would be unsafe, because a leader may
+ * be deposed without knowing it, and would then validate requests against outdated data. Each
+ * session therefore starts with a {@code BeginEpoch} Raft command, which gives it the next
+ * <em>epoch</em> number. The group's state machine, the {@link Fence}, accepts only batches of the
+ * latest epoch, and only with consecutive numbers. A write is answered when the fence has accepted
+ * its batch. A read is answered when the fence has shown that the session's epoch is still current.
  *
- * <p>Example: the session of epoch 7 proposes batches 41 and 42, and loses leadership. Both are
- * <em>in doubt</em>. After the next claim, the fence shows that epoch 7 has ended with batch 41. So
- * the writes in batch 41 are acknowledged, and those in batch 42 can safely be tried again.
+ * <p>For example, the session of epoch 7 proposes batches 41 and 42, and then its peer loses
+ * leadership. Both batches are now <em>in doubt</em>. After the next {@code BeginEpoch} command,
+ * the fence shows that the last batch of epoch 7 was 41. The writes in batch 41 are therefore
+ * acknowledged, and the writes in batch 42 can safely be retried.
  *
- * <p>The <em>head</em> of a persistence id holds its sequence numbers. A <em>step</em> is a set of
- * puts and deletes that is never divided between batches. An <em>offset</em> is a write's position
- * in the order in which queries deliver. The {@link Watermark} promises them that no further write
- * commits up to a certain offset. {@link NodeFencing} is not the fence: it shuts out the requests
- * of evicted nodes, whereas the fence shuts out deposed writers.
+ * <p>The writer's classes use these terms:
  *
- * <p>A <em>job</em> is a request with its callback. Each job that the session has taken from the
- * queue is in exactly one of these fields, where {@link #end} or {@link #settle} finds it:
+ * <ul>
+ *   <li>The <em>head record</em> of a persistence id holds its sequence numbers.
+ *   <li>A <em>step</em> is a set of puts and deletes that is never split between batches.
+ *   <li>An <em>offset</em> is the position of a write in the order in which queries deliver events.
+ *       The {@link Watermark} promises queries that no further write will commit at or below a
+ *       certain offset.
+ *   <li>A <em>sweep</em> is a request that removes the keys of deleted data in the background.
+ *   <li>A <em>view</em> is a read model in the event store that a projection fills.
+ *   <li>{@link NodeFencing} is different from the fence. It rejects the requests of nodes that were
+ *       evicted from the cluster, whereas the fence rejects the batches of deposed writers.
+ *   <li>A <em>job</em> is a request together with its callback. To <em>decide</em> a job is to
+ *       evaluate it against the current data.
+ * </ul>
+ *
+ * <p>Each job that the session has taken from the queue is in exactly one of the following fields,
+ * where {@link #end} or {@link #settle} finds it:
  *
  * <pre>
  * jobs ─┬─▶ decider ─┬─ write ─▶ (snapshots) ─▶ pipeline ─▶ reply after the commit
  *       │            ├─ write during a pause ─▶ held
- *       │            ├─ read of a half-changed view ─▶ jobs
- *       │            └─ read or refusal ─▶ confirmations ─▶ reply
+ *       │            ├─ read of a partly changed view ─▶ jobs
+ *       │            └─ read or rejection ─▶ confirmations ─▶ reply
  *       ├─▶ confirmations ─▶ decider ⇄ waits ─▶ reply   readers that wait for a view
  *       └─▶ watches   live queries that wait for a write
  * </pre>
@@ -77,7 +89,10 @@ final class WriterSession {
   private final LocalReplica replica;
   private final WriterMailbox mailbox;
 
-  /** Belongs to the actor and outlives the session, so the next session continues its jobs. */
+  /**
+   * The queue of unanswered jobs. It belongs to the actor and outlives this session, so the next
+   * session continues with the remaining jobs.
+   */
   private final JobQueue jobs;
 
   private final RequestDecider decider;
@@ -94,15 +109,23 @@ final class WriterSession {
 
   private SessionState state = SessionState.SERVING;
 
-  /** The writes that are decided again after the pause, the oldest first. They had no effect. */
+  /**
+   * The writes that were postponed because writing is paused, the oldest first. They have had no
+   * effect, and are decided again after the pause.
+   */
   private final List<WriterRequest> held = new ArrayList<>();
 
-  /** The error for jobs that had no effect and are not tried again. Null except in ENDED. */
+  /**
+   * The error with which a job fails if it had no effect and has used up its attempts. Null until
+   * the session has stopped.
+   */
   private @Nullable RaftException endReason;
 
   /**
-   * @param claimed the fence right after the claim
-   * @param handover what the earlier sessions have stored for this one
+   * Creates the session for an epoch that has just started.
+   *
+   * @param claimed the state of the fence immediately after the {@code BeginEpoch} command
+   * @param handover the state that earlier sessions have stored, such as the group's last offset
    */
   WriterSession(
       WriterSetup setup,
@@ -133,7 +156,7 @@ final class WriterSession {
     this.sweeper = new Sweeper(this, setup, replica, mailbox, jobs, pipeline::lastCommitted);
     this.decider = new RequestDecider(heads, reads, watches, waits, sweeper, this::execute);
 
-    // Removes what the interrupted large writes and deletions of earlier sessions have left.
+    // Clean up after the large writes and the deletions that earlier sessions did not finish.
     handover.cleanup().forEach(pipeline::addStep);
     handover.unswept().forEach(id -> jobs.sweep(new Sweep(id)));
     if (handover.holdsEvents()) {
@@ -145,30 +168,37 @@ final class WriterSession {
     return state == SessionState.ENDED;
   }
 
-  /** Whether the session has ended with batches that may or may not be committed. */
+  /**
+   * Returns true if the session has stopped and has proposed batches that may or may not be
+   * committed.
+   */
   boolean isInDoubt() {
     return hasEnded() && pipeline.hasInFlight();
   }
 
-  /** Whether a proposed batch, or a write that has its offsets, is not committed yet. */
+  /**
+   * Returns true if a proposed batch, or a write that has been assigned offsets, is not yet known
+   * to be committed.
+   */
   boolean hasInFlight() {
     return pipeline.hasInFlight() || watermark.hasUncommitted();
   }
 
-  /** Refuses the requests of these nodes from now on. See {@link NodeFencing}. */
+  /** Rejects the requests of the given evicted nodes from now on. See {@link NodeFencing}. */
   void learnEvictions(List<Eviction> evictions) {
     if (!hasEnded()) {
       fencing.learn(evictions);
     }
   }
 
-  // Taking requests.
+  // Executing requests.
 
   /**
-   * Takes the jobs that are ready, and starts the reads and proposals that are due. The actor calls
-   * it once for all messages that were in its mailbox, so that their writes share a batch.
+   * Takes the ready jobs from the queue, and starts the reads and proposals that are due. The actor
+   * calls this method once after all the messages that were in its mailbox, so that their writes
+   * can share a batch.
    *
-   * @param mayWrite false while a backup pauses the writes; see {@link SessionState#PAUSED}
+   * @param mayWrite false while a backup has paused writing. See {@link SessionState#PAUSED}
    */
   void advance(boolean mayWrite) {
     if (!hasEnded()) {
@@ -199,7 +229,8 @@ final class WriterSession {
     if (state == SessionState.SERVING) {
       snapshots.advance();
     }
-    // A backup waits for the commit of the writes that have offsets, so a pause must not stop them.
+    // Keep proposing during a pause while writes with assigned offsets are uncommitted, because the
+    // backup waits for their commit.
     if (state == SessionState.SERVING || watermark.hasUncommitted()) {
       pipeline.send(this::propose);
     }
@@ -208,9 +239,13 @@ final class WriterSession {
   }
 
   /**
-   * Whether a job is the long poll of a live query, and may wait here. {@link PendingWatches}
-   * answers it without any check. So it goes the ordinary way, and fails there, if its node is
-   * evicted, or if the local peer has stopped: such a peer does not report that it no longer leads.
+   * Returns true if the job is a long poll, such as that of a live query, and may be held by this
+   * session.
+   *
+   * <p>{@link PendingWatches} answers a held poll without checking the sender or the leadership. A
+   * poll is therefore not held if its node has been evicted, or if the local peer has stopped,
+   * because a stopped peer does not report that it is no longer the leader. Such a poll is executed
+   * like an ordinary request, and fails there.
    */
   private boolean mayWaitForWrites(WriterRequest job) {
     return job.request.waits() && replica.isRunning() && !fencing.isFenced(job.sender);
@@ -232,7 +267,10 @@ final class WriterSession {
     waits.onHoldExpired(job);
   }
 
-  /** Carries out the decision about a job, which amounts to a refusal, an answer or a write. */
+  /**
+   * Carries out the decision about a job. The decision results in a rejection, in an answer that
+   * changes nothing, or in a write.
+   */
   private void execute(WriterRequest job, RequestDecision<?> decision) {
     var draft = sequencer.draft(job);
     Object result;
@@ -246,7 +284,8 @@ final class WriterSession {
       }
       requireOpenFor(job, steps);
     } catch (Invariant.Violation bug) {
-      throw bug; // It ends the session, whereas a refusal would concern only this job.
+      // Rethrow, because a bug must stop the whole session instead of rejecting only this job.
+      throw bug;
     } catch (RuntimeException reason) {
       refuse(job, reason);
       return;
@@ -265,9 +304,13 @@ final class WriterSession {
   }
 
   /**
-   * A closed node accepts no write but a sweep, which no client waits for, and which erasure needs.
-   * It reports the end of its group only when the accepted writes are committed, so that the final
-   * segment of the archive has them.
+   * Throws {@link Overloaded} if this node is closed for writes and the job is not allowed in that
+   * state.
+   *
+   * <p>A closed node rejects all writes except sweeps. No client waits for a sweep, and erasing
+   * deleted data from disk depends on sweeps. A closed node also rejects a {@link Watch}, which
+   * reports the group's last offset, until all accepted writes are committed. This ensures that the
+   * final segment of the archive (the continuous backup) includes those writes.
    */
   private void requireOpenFor(WriterRequest job, List<Mutations> steps) {
     var refusal = replica.whyClosed();
@@ -282,8 +325,9 @@ final class WriterSession {
 
   private void refuse(WriterRequest job, RuntimeException reason) {
     if (job.request instanceof Fetch fetch && reason instanceof SequenceConflict) {
-      // The query continues from an offset that this group never had, as after a restore. The
-      // refusal is stored, because the offset would look valid once new writes have passed it.
+      // The query is resuming from an offset that is not part of this group's history, which can
+      // happen after a restore. Store the rejection, because the offset would look valid once new
+      // writes have passed it.
       sequencer.addStep(OffsetGaps.refusal(fetch.seen()));
     }
     confirmations.refuse(job, reason);
@@ -293,7 +337,8 @@ final class WriterSession {
 
   private void propose(ReplicaCommand.Batch batch) {
     Invariant.check(!hasEnded(), "a session that has ended must propose no batch");
-    var batchNumber = batch.number(); // The callback must not keep the batch's bytes in memory.
+    // Capture only the number, so that the callback does not retain the batch.
+    var batchNumber = batch.number();
     replica.propose(
         batch,
         mailbox.pipe(
@@ -301,7 +346,11 @@ final class WriterSession {
             cause -> new BatchFailed(this, batchNumber, cause)));
   }
 
-  /** If the fence has refused a batch, it refuses all later ones too, because it accepts no gap. */
+  /**
+   * Handles the fence's response to a proposed batch. If the fence has rejected the batch, it will
+   * reject all later batches too, because it accepts only consecutive numbers. The session then
+   * stops, and the writes in all these batches are retried.
+   */
   void onBatchAnswered(BatchAnswered answered) {
     if (!answered.fence().contains(epoch, answered.batch())) {
       end(superseded());
@@ -310,7 +359,11 @@ final class WriterSession {
     settle(answered.fence());
   }
 
-  /** After a failure such as a timeout, Raft may still commit the batch, so it stays in doubt. */
+  /**
+   * Stops the session because a proposal has failed. If the failure proves that the batch had no
+   * effect, the writes in this batch and in later batches are retried. After any other failure,
+   * such as a timeout, Raft may still commit the batch, so it stays in doubt.
+   */
   void onBatchFailed(BatchFailed failed) {
     var failure = failed.cause();
     end(failure);
@@ -323,7 +376,11 @@ final class WriterSession {
     }
   }
 
-  /** If the epoch is still current, no other writer existed when these replies were decided. */
+  /**
+   * Handles the read of the fence that was started to confirm a set of replies. If the session's
+   * epoch is still current, no other writer existed when these replies were computed, so they are
+   * sent.
+   */
   void onConfirmed(Confirmed confirmed) {
     var fence = confirmed.fence();
     if (fence.epoch() != epoch) {
@@ -333,14 +390,18 @@ final class WriterSession {
     }
   }
 
-  /** Completes the proposed writes whose outcome follows from a committed state of the fence. */
+  /**
+   * Resolves the proposed writes whose outcome can be determined from a committed state of the
+   * fence. Stops the session if the fence shows that a later epoch has started.
+   */
   void settle(Fence fence) {
     pipeline.takeCommitted(fence).forEach(this::onCommitted);
     watermark.batchCommitted(pipeline.lastCommitted());
     if (fence.epoch() > epoch) {
       end(superseded());
       // The fence remembers the last batch of a few earlier epochs. If this epoch is among them,
-      // the remaining batches were not accepted, and never will be. Otherwise it can't tell.
+      // the remaining batches were not accepted and never will be, so retry their writes.
+      // Otherwise, their outcome is unknown.
       if (fence.lastBatchOf(epoch).isPresent()) {
         retryAll(pipeline.takeSentFrom(0));
       } else {
@@ -362,21 +423,21 @@ final class WriterSession {
       sweeper.heldBackAt(write.lastOffset());
     }
     if (write.followUp().repeats()) {
-      jobs.repeat(job); // The write was only a part of the job's work.
+      jobs.repeat(job); // This write was only one part of the job's work.
     } else {
       jobs.end(job, write.result(), null);
     }
     if (write.followUp().sweeps()) {
-      // A deletion only hides the keys; this removes them.
+      // Schedule a sweep to remove the keys, because a deletion only hides them.
       jobs.sweep(job.request instanceof Sweep sweep ? sweep : new Sweep(job.persistenceId()));
     }
   }
 
-  // Ending.
+  // Stopping the session.
 
   /**
-   * Ends the session, and returns the jobs that can safely be tried again to the queue. The writes
-   * in proposed batches stay, because Raft may still commit them.
+   * Stops the session, and returns the jobs that can safely be retried to the queue. The writes in
+   * proposed batches stay with the session, because Raft may still commit them.
    */
   void end(Throwable cause) {
     if (!hasEnded()) {
@@ -389,7 +450,8 @@ final class WriterSession {
       watches.drain(this::retry);
       waits.drain(this::retry);
       held.forEach(this::retry);
-      // Any other job would never be answered, and would block its persistence id.
+      // Check that only proposed writes remain, because any other job would never be answered and
+      // would block its persistence id.
       var remaining = jobs.countHeldBy(this);
       Invariant.check(
           remaining <= pipeline.writesInFlight(),
@@ -407,7 +469,10 @@ final class WriterSession {
     writes.forEach(write -> retry(write.job()));
   }
 
-  /** Stops waiting for the outcome of the proposed batches, and tells their clients so. */
+  /**
+   * Stops waiting for the outcome of the proposed batches, and fails their writes with {@link
+   * OutcomeUnknown}.
+   */
   void failWritesInDoubt() {
     for (var write : pipeline.takeSentFrom(0)) {
       var message =
@@ -418,7 +483,7 @@ final class WriterSession {
     }
   }
 
-  /** Turns any failure into an error that tells a client that its request had no effect. */
+  /** Converts any failure into an error that informs the client that its request had no effect. */
   static RaftException refusalFor(Throwable cause) {
     if (cause instanceof NotLeader || cause instanceof Overloaded) {
       return (RaftException) cause;

@@ -8,14 +8,18 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the writers of a node share.
+ * The settings and services that all writers of a node share. A writer is the actor that executes
+ * the requests to one event group (see {@link WriterActor}).
  *
- * @param groups among how many groups the caches and threads of the node are divided
- * @param headCacheBytes the memory for the cached heads of all writers
- * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
- * @param doubtTimeout how long a writer tries to learn the outcome of a batch that has failed
+ * @param groups the number of event groups, among which the node's caches and threads are divided
+ * @param headCacheBytes the total memory for the cached head records (the sequence numbers of
+ *     entities) of all writers
+ * @param maxBatchBytes the maximum size of the puts and deletes in one batch, at least 63 KiB
+ * @param doubtTimeout how long a writer keeps trying to learn the outcome of the batches that were
+ *     in flight when its session stopped
  * @param activeFormat returns the cluster's active format version
- * @param evictions returns those that this node knows; the same list until they change
+ * @param evictions returns the evictions of nodes from the cluster that this node knows of. It
+ *     returns the same list instance until the evictions change
  */
 record WriterSetup(
     HybridClock clock,

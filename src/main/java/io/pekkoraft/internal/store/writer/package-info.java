@@ -1,6 +1,8 @@
 /**
- * The single writer of a group of the event store. It runs beside the group's leader, decides
- * requests by the rules, and replicates their mutations in batches. The fence of the store refuses
- * the batches of a deposed writer. Threads and clocks are injected, so it runs in the simulator.
+ * Implements the writer, the single actor that executes the requests to one group of the event
+ * store. The writer runs on the node of the group's Raft leader. It validates each request against
+ * the local replica, and replicates the resulting puts and deletes in numbered batches. The group's
+ * state machine, the fence, rejects the batches of a deposed writer. {@code WriterSession} explains
+ * the design. Threads and clocks are injected, so the writer also runs in the simulator.
  */
 package io.pekkoraft.internal.store.writer;

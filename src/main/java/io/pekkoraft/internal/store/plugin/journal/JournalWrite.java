@@ -22,11 +22,17 @@ import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Serializes and appends the atomic writes of one call to the journal. Only a refusal that every
- * attempt must meet is a rejection, because a rejection promises that nothing was stored.
+ * Executes one write call of {@link ReplicatedJournal}: it serializes the atomic writes of one
+ * persistence id, and appends their events to the event store.
  *
- * <p>Each step starts the next, on whichever thread has completed it, so the fields need no lock.
- * Every path must reach {@link #end}: the later calls for the id wait for this one.
+ * <p>Pekko distinguishes a rejected write from a failed write, and a rejection promises that
+ * nothing was stored. A write is therefore reported as rejected only for an error that every
+ * attempt would run into, namely if the write cannot be serialized or is too large. Any other error
+ * fails the whole call.
+ *
+ * <p>Each step starts the next step on the thread that has completed it, so the fields need no
+ * lock. Every code path must reach {@link #end}, because later calls for the same persistence id
+ * wait for this call.
  */
 final class JournalWrite {
   private final PluginStore store;
@@ -40,17 +46,18 @@ final class JournalWrite {
   private final List<Serialized> serialized = new ArrayList<>();
 
   /**
-   * The sequence number of the id's last stored event. Each append expects it, so that a second
-   * writer or lost events fail the write.
+   * The sequence number of the last stored event of the persistence id. Each append expects this
+   * number in the store, so that the write fails if a second actor has written to the id or if
+   * events have been lost.
    */
   private long stored;
 
   private boolean hasRejected;
 
-  /** An atomic write, and its position in the call. */
+  /** The serialized events of one atomic write, and the index of that write in the journal call. */
   private record Serialized(int position, List<EventRecord> events) {}
 
-  /** An event whose serializers may still be at work. */
+  /** An event whose payload and metadata may still be in the process of being serialized. */
   private record Encoding(
       PersistentRepr repr,
       CompletableFuture<Payload> payload,
@@ -77,7 +84,10 @@ final class JournalWrite {
     this.counters = store.countersOf(id);
   }
 
-  /** Returns for each write why it was rejected; empty if it is stored. */
+  /**
+   * Starts the call. The result has one element for each atomic write, which is the reason for its
+   * rejection, or empty if the write was stored.
+   */
   CompletionStage<List<Optional<Exception>>> start() {
     store.serializers().execute(this::serialize);
     return result;
@@ -106,7 +116,8 @@ final class JournalWrite {
         CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
             .whenComplete((all, failure) -> onSerialized(encodings));
       }
-    } catch (RuntimeException | Error e) { // All later calls for the id wait for this one.
+      // Complete the call in any case, because all later calls for the id wait for it.
+    } catch (RuntimeException | Error e) {
       end(e);
     }
   }
@@ -120,7 +131,9 @@ final class JournalWrite {
   }
 
   /**
-   * A write that can't be serialized is rejected alone. The others are stored around its numbers.
+   * Starts to append the writes after all serializers have completed. If an atomic write cannot be
+   * serialized, only that write is rejected. The other writes are stored, which leaves a gap in the
+   * sequence numbers.
    */
   private void onSerialized(List<List<Encoding>> encodings) {
     for (var write : encodings) {
@@ -143,7 +156,10 @@ final class JournalWrite {
     append(0, serialized.size());
   }
 
-  /** Appends a range of the serialized writes together, and then the rest. */
+  /**
+   * Appends the serialized writes from index {@code from} (inclusive) to {@code to} (exclusive) in
+   * one request, and then continues with the remaining writes.
+   */
   private void append(int from, int to) {
     if (from == to) {
       end(null);
@@ -161,7 +177,9 @@ final class JournalWrite {
           (done, failure) -> onAppended(from, to, last, ExceptionCauses.unwrapped(failure));
       if (request.workload() == Workload.WRITE) {
         store.ask(request).whenComplete(next);
-      } else { // Each event has its own reply, and so many would hold up an event loop.
+        // Complete a large write on the plugin's executor. Pekko sends a separate reply for each
+        // event, and so many replies would block an event loop.
+      } else {
         store.ask(request).whenCompleteAsync(next, store.executor());
       }
     } catch (RuntimeException | Error e) {
@@ -170,8 +188,9 @@ final class JournalWrite {
   }
 
   /**
-   * A range that is too large is halved. Its refusal had no effect, so the parts can be sent again.
-   * An atomic write is never divided.
+   * Handles the outcome of appending a range of writes. If the store has rejected the range as too
+   * large, the request had no effect, so the range is halved and sent again. A single atomic write
+   * is never divided, and is rejected if it is too large.
    */
   private void onAppended(int from, int to, long last, @Nullable Throwable failure) {
     var next = Math.min(to + (to - from), serialized.size());
@@ -195,8 +214,9 @@ final class JournalWrite {
   }
 
   /**
-   * The result completes last, because it lets the id's next call begin. That call must find the
-   * new gap, and no page from before this write.
+   * Finishes the call. The result is completed last, because that allows the next call for the
+   * persistence id to start. The next call must see any new gap in the sequence numbers, and must
+   * not find a prefetched page that was read before this write.
    */
   private void end(@Nullable Throwable failure) {
     store.prefetch().discard(id);

@@ -11,10 +11,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Replays events page by page. A replay is complete or it fails: Pekko would not notice missing
- * events.
+ * Replays the events of an entity page by page for {@link ReplicatedJournal}. If events are deleted
+ * while the replay is running, the replay fails instead of omitting them, because Pekko would not
+ * notice the missing events and would recover a wrong state.
  *
- * @param executor runs {@code consumer}
+ * @param executor the executor that runs {@code consumer}
  */
 record PagedReplay(
     Function<Replay, CompletionStage<EventPage>> read,
@@ -25,7 +26,11 @@ record PagedReplay(
     return read.apply(range).thenComposeAsync(page -> begin(range, page), executor);
   }
 
-  /** A snapshot that an earlier request has loaded could revive a deleted state. */
+  /**
+   * Delivers the first page, unless the whole entity was deleted after the snapshot from which the
+   * replay starts. That snapshot was loaded by an earlier request, and recovering from it would
+   * bring back the deleted state.
+   */
   private CompletionStage<Void> begin(Replay range, EventPage page) {
     var snapshot = range.fromSequenceNr() - 1;
     if (snapshot > 0 && snapshot < page.erasedAt()) {
@@ -43,7 +48,10 @@ record PagedReplay(
     return consumer.apply(page.events()).thenCompose(done -> continueAfter(range, page));
   }
 
-  /** Each page is read at another moment, so a deletion may come between two of them. */
+  /**
+   * Reads and delivers the next page, if there is one. Each page is read at a different time, so a
+   * deletion may take effect between two pages. The replay fails in that case.
+   */
   private CompletionStage<Void> continueAfter(Replay range, EventPage page) {
     var left = range.max() - page.events().size();
     if (!page.hasMore() || left == 0) {

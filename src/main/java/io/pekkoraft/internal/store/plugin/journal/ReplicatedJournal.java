@@ -23,12 +23,19 @@ import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
 import scala.concurrent.Future;
 
-/** The journal plugin {@code pekko-raft.persistence.journal}. */
+/**
+ * The journal plugin {@code pekko-raft.persistence.journal}, which stores the events of persistent
+ * actors in the replicated event store. {@link JournalWrite} executes its writes, and {@link
+ * PagedReplay} executes its replays.
+ */
 final class ReplicatedJournal extends DirectJournal {
   private final PluginStore store;
   private final SequenceGaps gaps;
 
-  /** A restarted actor asks for its highest sequence number while its last write is under way. */
+  /**
+   * Runs the calls for each persistence id one at a time. This is necessary because a restarted
+   * actor may ask for its highest sequence number while its last write is still in flight.
+   */
   private final CallOrder order;
 
   ReplicatedJournal(Config section, String path) {
@@ -41,7 +48,11 @@ final class ReplicatedJournal extends DirectJournal {
     return store.namespace().qualify(write.persistenceId());
   }
 
-  /** The actor counts on after a rejection, and its next write must not look like a loss. */
+  /**
+   * Records the gap in the sequence numbers that a rejected write leaves. The actor continues to
+   * count after a rejection, so its next write would otherwise fail as if the store had lost
+   * events.
+   */
   @Override
   protected void onRejected(AtomicWrite rejected) {
     var id = idOf(rejected);
@@ -59,7 +70,11 @@ final class ReplicatedJournal extends DirectJournal {
     return order.run(id, new JournalWrite(store, id, writes)::start);
   }
 
-  /** The bound is lowered to the highest number, so that a delayed attempt spares later events. */
+  /**
+   * Deletes the events up to {@code toSequenceNr}. The bound is lowered to the current highest
+   * sequence number, so that a delayed attempt of the request cannot delete events that are written
+   * later.
+   */
   @Override
   public Future<Void> doAsyncDeleteMessagesTo(String localId, long toSequenceNr) {
     var persistenceId = store.namespace().qualify(localId);
@@ -72,7 +87,9 @@ final class ReplicatedJournal extends DirectJournal {
                     .thenCompose(
                         highest -> {
                           if (toSequenceNr < Long.MAX_VALUE) {
-                            // The snapshot that replaces these events may be lost too.
+                            // Reject the deletion if the store has lost events up to this number,
+                            // because the snapshot that replaces the deleted events may have been
+                            // lost too.
                             SequenceConflict.requireReached(
                                 persistenceId,
                                 highest,
@@ -85,17 +102,26 @@ final class ReplicatedJournal extends DirectJournal {
                     .thenAccept(done -> {})));
   }
 
-  /** The snapshot store does not wait for these calls, so its events may lack their effect. */
+  /**
+   * Runs a call that changes the events of a persistence id, and then discards the prefetched page
+   * of that id. The snapshot store, which prefetches the page, does not wait for the journal's
+   * calls, so the page may not reflect the change.
+   */
   private <R> CompletionStage<R> change(String id, Supplier<CompletionStage<R>> call) {
     return order.run(
         id, () -> call.get().whenComplete((result, failure) -> store.prefetch().discard(id)));
   }
 
-  /** Pekko passes the number of the snapshot from which the actor recovers. */
+  /**
+   * Reads the highest sequence number of a persistence id. Pekko passes the sequence number of the
+   * snapshot from which the actor recovers as {@code fromSequenceNr}. If that snapshot is ahead of
+   * the stored events, the gap is recorded in {@link SequenceGaps}.
+   */
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String localId, long fromSequenceNr) {
     var persistenceId = store.namespace().qualify(localId);
-    // The call may run later, when the journal handles the message of another actor.
+    // Read the sender now, because the call may run later, while the journal is handling another
+    // actor's message.
     var actor = sender();
     return PluginStore.toScala(
         order.run(
@@ -141,7 +167,10 @@ final class ReplicatedJournal extends DirectJournal {
                 store.namespace().qualify(persistenceId), fromSequenceNr, toSequenceNr, max)));
   }
 
-  /** Deserializes the events at once, and delivers them in order, up to the first failure. */
+  /**
+   * Starts to deserialize all events of a page immediately, and passes them to {@code replay} in
+   * order. Delivery stops at the first event that fails.
+   */
   private CompletionStage<Void> deliver(
       String localId, List<EventRecord> events, Consumer<PersistentRepr> replay) {
     CompletionStage<Void> delivered = CompletableFuture.completedFuture(null);

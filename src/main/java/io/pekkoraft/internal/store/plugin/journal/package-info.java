@@ -1,2 +1,5 @@
-/** The replicated journal: Pekko's {@code AsyncWriteJournal} on the event store. */
+/**
+ * The replicated journal, which implements Pekko's {@code AsyncWriteJournal} on top of the event
+ * store.
+ */
 package io.pekkoraft.internal.store.plugin.journal;

@@ -21,10 +21,15 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Completes one run of a current query for durable states. A state has only one entry, so a change
- * during the query moves it beyond the query's end. To follow it there would never end under steady
- * writes. Instead, the missed ids are listed at the end, without waiting for the consumer, and each
- * is loaded once.
+ * Adds the states that a current query for durable states, such as {@code currentChanges}, would
+ * otherwise miss. An instance serves one run of the query.
+ *
+ * <p>A current query reads up to the offset that was the latest when the query started. A durable
+ * state has only one entry in the feed, at the offset of its latest change. If a state changes
+ * before the query has reached it, its entry therefore moves beyond the end of the query. Simply
+ * reading on would never finish under a steady stream of writes. Instead, when the query reaches
+ * its end, this class lists the ids of the missed states without waiting for the consumer, and then
+ * loads each of these states once.
  */
 final class CurrentStates {
   private final EventClient client;
@@ -33,7 +38,9 @@ final class CurrentStates {
   private final Set<String> delivered = ConcurrentHashMap.newKeySet();
 
   /**
-   * The missed states have this offset, so that a query which continues from them skips nothing.
+   * The offset of the last entry that the query delivered in order, or the query's start offset
+   * before the first entry. The missed states are delivered with this offset, so that a query which
+   * resumes from one of them skips nothing.
    */
   private volatile long position;
 
@@ -60,10 +67,12 @@ final class CurrentStates {
 
   private Source<Entry, NotUsed> missed() {
     return changed()
-        // A state in its first revision was created after the query began, and so was not missed.
+        // Ignore a state with revision 1, because it was created after the query started and so was
+        // not missed.
         .filter(entry -> entry.number() > 1 && delivered.add(entry.persistenceId()))
         .map(Entry::persistenceId)
-        // Lists all ids before the first load, so that a slow consumer does not prolong the list.
+        // Collect all ids before loading the first state, so that a slow consumer does not give
+        // further changes time to extend the list.
         .grouped(Integer.MAX_VALUE)
         .mapConcat(ids -> ids)
         .mapAsync(1, this::load)

@@ -20,13 +20,16 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Reads one page of the events of a feed whose timestamps lie in a range, for an operator. Each
- * instance runs once.
+ * Searches a feed, such as all events with one tag, for the events whose timestamps are within a
+ * time range. Operator tools use this class. An instance reads one page of results and can be run
+ * only once.
  *
- * <p>Timestamps need not ascend with the offsets, so the search can't end at the first late event.
- * It asks the groups which offsets they have assigned in the range, and filters those. It must
- * filter all imported and undeleted events, so a page also ends after some work, even if it is
- * empty.
+ * <p>Timestamps do not necessarily increase with the offsets, so the search cannot stop at the
+ * first event that is too late. Instead, it asks the event groups which offsets they assigned
+ * during the time range, and filters the events at those offsets by timestamp. The offsets of
+ * imported and undeleted events do not reflect their timestamps, so all of these events must be
+ * filtered too. A page therefore also ends after a limited number of bytes has been read, even if
+ * no event has been found.
  */
 public final class EventSearch {
   private static final int MAX_FOUND_BYTES = 1 << 20;
@@ -44,8 +47,11 @@ public final class EventSearch {
   private OptionalLong next = OptionalLong.empty();
 
   /**
-   * @param feed with a qualified name
-   * @param until exclusive
+   * Creates a search for the events with timestamps from {@code since} (inclusive) to {@code
+   * until}.
+   *
+   * @param feed the feed to search, whose name must be qualified with its namespace
+   * @param until the end of the time range, exclusive
    */
   public EventSearch(PluginStore store, Feed feed, Instant since, Instant until) {
     this(FeedSources.of(store).entries(), feed, since, until);
@@ -58,7 +64,10 @@ public final class EventSearch {
     this.until = until;
   }
 
-  /** At most {@code limit} events after an offset, which is 0 for the first page. */
+  /**
+   * Runs the search, and returns at most {@code limit} events whose offsets are above {@code
+   * after}. Pass 0 for the first page, and the result of {@link #next} for each further page.
+   */
   public CompletionStage<List<StoredEvent>> run(
       long after, int limit, ClassicActorSystemProvider system) {
     room = limit;
@@ -74,7 +83,10 @@ public final class EventSearch {
         .runWith(Sink.seq(), system);
   }
 
-  /** The offset after which the next page begins, once the run has completed. Empty at the end. */
+  /**
+   * Returns the offset after which the next page starts, or empty if this page is the last. The
+   * result is valid only after {@link #run} has completed.
+   */
   public OptionalLong next() {
     return next;
   }
@@ -96,7 +108,11 @@ public final class EventSearch {
     return entries.of(new FeedQuery(feed, SequenceRange.ALL, offset, 0, false));
   }
 
-  /** The stretches of the candidates may overlap. */
+  /**
+   * Returns true if the entry is beyond all entries that the search has seen so far, and records
+   * its offset. This removes duplicates, because the offset ranges that the search reads may
+   * overlap.
+   */
   private boolean isUnread(Entry entry) {
     var before = readTo;
     readTo = Math.max(readTo, entry.offset());
@@ -113,7 +129,10 @@ public final class EventSearch {
     return !time.isBefore(since) && time.isBefore(until);
   }
 
-  /** Counts an entry, or ends the page before it. */
+  /**
+   * Counts an entry toward the limits of the page and returns true. If the page must end before the
+   * entry, this method records where the next page starts and returns false.
+   */
   private boolean fitsPage(Entry entry) {
     var isFull = room == 0 || foundBytes >= MAX_FOUND_BYTES;
     if (readBytes >= MAX_READ_BYTES || isFull && isInRange(entry)) {
@@ -128,7 +147,10 @@ public final class EventSearch {
     return true;
   }
 
-  /** A feed has no tags, so the event is read again. Empty if it was deleted meanwhile. */
+  /**
+   * Reads the event of an entry again, because the entries of a feed do not include tags. The
+   * result is empty if the event has been deleted in the meantime.
+   */
   private CompletionStage<List<StoredEvent>> withTags(Entry entry) {
     var id = entry.persistenceId();
     return entries

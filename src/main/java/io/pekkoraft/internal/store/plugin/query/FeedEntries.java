@@ -28,11 +28,16 @@ import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The stored entries of a feed as a stream. Each run has a {@link FeedReader}.
+ * Creates streams of the serialized entries of feeds. A feed is the ordered sequence of entries
+ * that a query reads, such as all events with one tag. Each materialization of a stream opens its
+ * own {@link FeedReader}. {@link FeedSources} adds namespaces and deserialization on top of these
+ * streams.
  *
- * @param timeout for each request
- * @param isListed see {@link NodeReaders#open(FeedQuery, boolean)}
- * @param hasHeld whether it has the deleted events that are held back, even outside a projection
+ * @param timeout the timeout for each request
+ * @param isListed true if the readers are shown in the node's status. See {@link
+ *     NodeReaders#open(FeedQuery, boolean)}
+ * @param hasHeld true if the streams include the deleted events that are retained for projections
+ *     ("held back"), even when no projection runs the stream
  */
 record FeedEntries(
     NodeReaders readers,
@@ -49,7 +54,11 @@ record FeedEntries(
     return new FeedEntries(readers, client, clock, timeout, false, hasHeld);
   }
 
-  /** For an operator, who must not pass an event that a projection would still get. */
+  /**
+   * Returns a variant whose streams include the deleted events that are retained for projections,
+   * and whose readers are not shown in the status. Operator commands use it, because they must not
+   * overlook an event that a projection would still receive.
+   */
   FeedEntries asForProjection() {
     return new FeedEntries(readers, client, clock, timeout, false, true);
   }
@@ -59,9 +68,11 @@ record FeedEntries(
   }
 
   /**
-   * Begins after a {@link Sequence}, or at a {@link TimestampOffset}.
+   * Returns the entries of the feeds after a {@link Sequence} offset, from the time of a {@link
+   * TimestampOffset}, or from the beginning for {@code NoOffset}. For any other type of offset, the
+   * stream fails.
    *
-   * @param feeds see {@link FeedQuery#feeds}
+   * @param feeds the feeds to merge. See {@link FeedQuery#feeds}
    */
   Source<Entry, NotUsed> from(List<Feed> feeds, Offset start, boolean isLive) {
     if (start instanceof TimestampOffset time) {
@@ -79,7 +90,10 @@ record FeedEntries(
     return Source.failed(refusal(feeds, start + " comes from another read journal"));
   }
 
-  /** 0 unless the offset is a {@link Sequence}. */
+  /**
+   * Returns the value of a {@link Sequence} offset, or 0 if the value is negative or the offset has
+   * another type.
+   */
   static long numberOf(Offset offset) {
     return offset instanceof Sequence sequence ? Math.max(0, sequence.value()) : 0;
   }
@@ -97,9 +111,14 @@ record FeedEntries(
   }
 
   /**
-   * The one offset after which a query from a time must read. Imported offsets tell no time, so it
-   * reads all these entries, unless the feed has another entry before the time: they are older than
-   * that one, if the clock of an exporting store was not ahead.
+   * Returns a source with a single element: the offset after which a query that starts from a time
+   * must read.
+   *
+   * <p>The offsets of imported entries say nothing about their time, so by default the result is 0,
+   * and the query reads and filters all imported entries. The query can skip them if the feed has
+   * an entry that was written in this store before the start time, because all imported entries are
+   * older than that entry. This shortcut is not used if the data was exported from a store whose
+   * offsets reach the start time, since that store's clock may have been ahead.
    */
   Source<Long, NotUsed> offsetBefore(List<Feed> feeds, TimeStart start) {
     var rest = start.mayPrecedeExport() ? 0 : start.after();
@@ -121,10 +140,11 @@ record FeedEntries(
   }
 
   /**
-   * Like {@link #of}. As the source of a projection, it also has the deleted events that are held
-   * back.
+   * Returns the entries of a query like {@link #of}, and cooperates with the {@link QueryObserver}
+   * if the stream has one. In that case the stream is the source of a projection, and it also
+   * includes the deleted events that are retained for projections.
    *
-   * @param start the caller drops the entries up to this offset
+   * @param start the offset up to which the caller drops the entries
    */
   private Source<Entry, NotUsed> observed(FeedQuery query, long start) {
     return opening(
@@ -162,7 +182,11 @@ record FeedEntries(
                     }));
   }
 
-  /** The reader is opened when the stream runs, because a source may run many times or never. */
+  /**
+   * Returns a source that calls {@code open} each time it is materialized, and flattens the chunks
+   * of entries. The reader must not be opened earlier, because a source may be run many times or
+   * never.
+   */
   private static Source<Entry, NotUsed> opening(
       Function<Attributes, Source<List<Entry>, NotUsed>> open) {
     return Source.<List<Entry>, NotUsed>fromMaterializer(
@@ -176,7 +200,8 @@ record FeedEntries(
     return Source.unfoldAsync(reader, it -> nextChunk(it, onRead))
         .watchTermination(
             (unused, ended) -> {
-              // Without an executor, a stage of Pekko would use the JDK's default one.
+              // Pass an executor explicitly, because a stage that Pekko has created would otherwise
+              // run the callback on the JDK's default executor.
               ended.whenCompleteAsync((done, failure) -> reader.close(), Runnable::run);
               return unused;
             });

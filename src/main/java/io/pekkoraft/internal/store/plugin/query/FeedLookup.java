@@ -20,9 +20,16 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.stream.javadsl.Sink;
 
-/** Finds single entries of some feeds for an operator. It deserializes nothing. */
+/**
+ * Looks up individual entries in a list of feeds without deserializing them. Operator commands use
+ * it to find the event at an offset, for example before they skip that event or move the offset of
+ * a projection.
+ */
 public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
-  /** The entry with which a query from an offset or a time begins. */
+  /**
+   * Returns the first entry that a projection would read from these feeds if it started from the
+   * given offset or time, or empty if there is no such entry.
+   */
   public CompletionStage<Optional<Entry>> first(Offset start) {
     var entries = FeedSources.of(PluginStore.get(system)).entries().asForProjection();
     return earliest(
@@ -31,13 +38,20 @@ public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
             .toList());
   }
 
-  /** The entry with an offset; empty if it is deleted, or a state that was written again. */
+  /**
+   * Returns the entry with exactly the given offset, or empty if the feeds have no such entry. The
+   * result is also empty for an event that has been deleted, and for a durable state that has been
+   * written again and so has a new offset.
+   */
   public CompletionStage<Optional<Entry>> at(long offset) {
     var store = PluginStore.get(system);
     return at(offset, feeds, store.client(), store.timeout());
   }
 
-  /** Like {@link #at(long)}, for a caller without an actor system. */
+  /**
+   * Returns the entry with the given offset like {@link #at(long)}, for a caller that has no actor
+   * system.
+   */
   public static CompletionStage<Optional<Entry>> at(
       long offset, List<Feed> feeds, EventClient client, Duration timeout) {
     var layout = client.layout();

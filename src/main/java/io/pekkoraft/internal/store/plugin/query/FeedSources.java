@@ -27,7 +27,14 @@ import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.TimestampOffset;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** Turns the feeds of a plugin's namespace into streams. The caller uses local names. */
+/**
+ * Creates the streams of deserialized values behind the queries of the read journal and the durable
+ * state store. Each query reads one or more {@link Feed}s, such as all events with one tag. Callers
+ * pass local names, which this class qualifies with the plugin's namespace.
+ *
+ * <p>One stored entry can yield several values, because an event adapter may split an event. If a
+ * projection runs the stream, the stream also reports to the projection's {@link QueryObserver}.
+ */
 public record FeedSources(PluginStore store) {
   private static final int IDS_PER_PAGE = 1000;
   private static final int ASYNC_DESERIALIZATIONS = 4;
@@ -42,9 +49,12 @@ public record FeedSources(PluginStore store) {
   }
 
   /**
-   * One of the values of an entry.
+   * One value that was deserialized from a stored entry, with the offset that the query reports for
+   * it.
    *
-   * @param isPlaceToResume whether a query from its offset begins with the next value
+   * @param isPlaceToResume true if a query that resumes from {@code offset} starts with the next
+   *     value. It is false for a part of a split event that has no unique offset, which a resumed
+   *     query would deliver again
    */
   public record Element<T>(Offset offset, Entry entry, T value, boolean isPlaceToResume) {
     public String persistenceId() {
@@ -53,9 +63,11 @@ public record FeedSources(PluginStore store) {
   }
 
   /**
-   * Reads a feed in the one order, after a {@link Sequence} or from a {@link TimestampOffset}.
+   * Returns the values of a feed in offset order across all event groups, starting after a {@link
+   * Sequence} offset or from the time of a {@link TimestampOffset}.
    *
-   * @param decode returns the values of an entry, the same ones each time
+   * @param decode deserializes an entry into its values. It must return the same values each time,
+   *     because a resumed query skips values by their position
    */
   public <T> Source<Element<T>, NotUsed> read(
       Feed local, Offset start, Mode mode, Function<Entry, CompletionStage<List<T>>> decode) {
@@ -63,9 +75,10 @@ public record FeedSources(PluginStore store) {
   }
 
   /**
-   * Reads several feeds as one.
+   * Returns the values of several feeds, merged into one stream in offset order.
    *
-   * @param local see {@link FeedQuery#feeds}
+   * @param local the feeds, with names that do not include the namespace. See {@link
+   *     FeedQuery#feeds}
    */
   <T> Source<Element<T>, NotUsed> read(
       List<Feed> local, Offset start, Mode mode, Function<Entry, CompletionStage<List<T>>> decode) {
@@ -93,7 +106,11 @@ public record FeedSources(PluginStore store) {
         local.kind(), store.namespace().qualify(local.name()), local.minSlice(), local.maxSlice());
   }
 
-  /** The query of a projection's instance, which reads nothing while it owns no slices. */
+  /**
+   * Returns the stream of a query by slices for one projection instance. It contains only the
+   * unprocessed entries of the slices that the instance owns. If the instance owns no slices, the
+   * stream reads nothing.
+   */
   private <T> Source<Element<T>, NotUsed> ofShares(
       List<Share> shares,
       Source<Entry, NotUsed> entries,
@@ -108,7 +125,10 @@ public record FeedSources(PluginStore store) {
         entries.filter(own::includes), decode, entry -> Math.max(after, own.startOf(entry)));
   }
 
-  /** An unreadable entry fails the stream only when its turn comes, after all entries before it. */
+  /**
+   * Deserializes the entries of a stream. An entry that cannot be deserialized fails the stream
+   * only after all earlier entries have been emitted.
+   */
   <T> Source<Element<T>, NotUsed> decoded(
       Source<Entry, NotUsed> entries,
       Function<Entry, CompletionStage<List<T>>> decode,
@@ -126,9 +146,9 @@ public record FeedSources(PluginStore store) {
                                     ? elements(entry, values, start.applyAsLong(entry))
                                     : List.of(),
                                 ExceptionCauses.unwrapped(failure))));
-    if (store.hasAsyncSerializer()) { // Other streams need not read ahead.
-      // A failure stays inside its stage, because mapAsync would fail at once, and drop the earlier
-      // entries that are not ready yet.
+    if (store.hasAsyncSerializer()) { // Only asynchronous serializers need to read ahead.
+      // Keep a failure wrapped in its stage, because mapAsync would fail immediately and drop the
+      // earlier entries that are not ready yet.
       results =
           results.mapAsync(
               ASYNC_DESERIALIZATIONS, result -> result.handle((value, failure) -> result));
@@ -139,7 +159,10 @@ public record FeedSources(PluginStore store) {
         .mapConcat(elements -> elements);
   }
 
-  /** The events of one persistence id. Both bounds are inclusive. */
+  /**
+   * Returns the serialized events of one persistence id with sequence numbers from {@code from} to
+   * {@code to}. Both bounds are inclusive.
+   */
   Source<Entry, NotUsed> eventsOf(String localId, long from, long to, Mode mode) {
     var persistenceId = store.namespace().qualify(localId);
     var slice = Slices.sliceOf(persistenceId);
@@ -149,7 +172,10 @@ public record FeedSources(PluginStore store) {
         : entries().of(new FeedQuery(feed, new SequenceRange(from, to), 0, 0, mode == Mode.LIVE));
   }
 
-  /** At most {@code limit} of the ids that pass the filter, in the order of {@link IdListing}. */
+  /**
+   * Returns at most {@code limit} persistence ids that pass the filter, without their namespace, in
+   * the order that {@link IdListing} defines.
+   */
   public Source<String, NotUsed> ids(
       Predicate<IdSummary> filter, Optional<String> after, long limit) {
     var namespace = store.namespace();
@@ -174,7 +200,10 @@ public record FeedSources(PluginStore store) {
     return new FeedEntries(store.readers(), store.client(), store.clock(), store.timeout());
   }
 
-  /** Gives each value its offset, and leaves out those up to {@code start}. */
+  /**
+   * Assigns an offset to each value of an entry. If the query resumes from an offset {@code start}
+   * within this entry, the values that were already delivered are left out.
+   */
   static <T> List<Element<T>> elements(Entry entry, List<T> values, long start) {
     var elements = new ArrayList<Element<T>>(values.size());
     for (var part = Offsets.partsUpTo(start, entry.offset()); part < values.size(); part++) {

@@ -10,11 +10,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What an instance of a projection may take from a query by slices: the entries of the slices that
- * it owns, apart from those that their former owners have processed.
+ * Selects the entries of a query by slices that one projection instance has to process. These are
+ * the entries of the slices that the instance owns, except for those that a previous owner of a
+ * slice has already processed.
+ *
+ * <p>For example, if the instance has taken over slice 7 from an instance that had reached offset
+ * 500, it receives only the entries of slice 7 above 500, even if its own offset is 400.
  */
 final class OwnSlices {
-  /** By the qualified entity type, and then by slice. */
+  /**
+   * The offset up to which each slice has been processed, by qualified entity type and then indexed
+   * by slice. The value is {@code Long.MAX_VALUE} for a slice that the instance does not own.
+   */
   private final Map<String, long[]> processedTo = new HashMap<>();
 
   OwnSlices(List<Share> shares) {
@@ -31,12 +38,19 @@ final class OwnSlices {
     return offsets;
   }
 
-  /** Whether the entry is unprocessed, at least in some of the parts into which it is split. */
+  /**
+   * Returns true if the instance owns the entry's slice and the entry has not been fully processed.
+   * If an event adapter splits the entry into several parts, some of the parts may already have
+   * been processed.
+   */
   boolean includes(Entry entry) {
     return entry.offset() > startOf(entry);
   }
 
-  /** The offset after which the slice of the entry continues. */
+  /**
+   * Returns the offset after which the instance must process the entry's slice, or {@code
+   * Long.MAX_VALUE} if the instance does not own that slice.
+   */
   long startOf(Entry entry) {
     var id = entry.persistenceId();
     var ofType = processedTo.get(FeedIndex.typeOf(id));

@@ -17,59 +17,77 @@ import org.apache.pekko.stream.stage.GraphStage;
 import org.apache.pekko.stream.stage.GraphStageLogic;
 
 /**
- * Learns which queries of this store a stream runs. A projection gets its source from the
- * application, as an opaque stream. It adds this attribute, which the stream passes on to the
- * queries inside it.
+ * A stream attribute through which a projection observes and controls the event store queries
+ * inside its source.
+ *
+ * <p>The application gives the projection its source as an opaque stream, so the projection cannot
+ * see which feeds (tags or entity types) the source reads. The projection therefore adds this
+ * attribute to the stream. Pekko passes the attribute on to every query inside the stream, and the
+ * queries call the methods of this interface.
  */
 public interface QueryObserver extends Attributes.Attribute {
   /**
-   * Called while the stream is materialized. For queries that a source combines, all these calls
-   * come before the first call of {@link #starts} or {@link #sharesOf}.
+   * Called for each query while the stream is being materialized. If a source combines several
+   * queries, all calls of this method happen before the first call of {@link #starts} or {@link
+   * #sharesOf}.
    */
   void opens(FeedQuery query);
 
-  /** Called when a query starts to run, before its first element. */
+  /** Called when a query starts to run, before it emits its first element. */
   void starts();
 
   /**
-   * The slices of a query by slices that are the reader's, and how far they are processed. The
-   * query waits for the answer, and leaves all other entries out.
+   * Returns the slices of a query by slices that the projection instance owns, and the offsets up
+   * to which they have been processed. The query waits for the result, and omits all other entries.
    */
   CompletionStage<List<Share>> sharesOf(List<Feed> feeds);
 
   /**
-   * For each feed, the offset up to which the reader ignores removed entities. The query reads
-   * nothing until it has the answer.
+   * Returns, for each feed, an offset such that the projection ignores all entities that were
+   * removed as a whole (by {@code delete-entity} or {@code erase}) up to that offset. The query
+   * reads nothing until the result is available.
    */
   CompletionStage<Map<Feed, Long>> removedTo(List<Feed> feeds);
 
   /**
-   * Called when events that a query has yet to read were swept. The query goes on when the stage
-   * completes. It must not block.
+   * Called when the query detects a gap: events that it has not read yet were deleted and have been
+   * physically removed. The query continues when the returned stage completes. This method must not
+   * block.
    *
-   * @param start the offset after which the query has begun
+   * @param start the offset after which the query started
    */
   CompletionStage<?> reachesGap(long start);
 
-  /** Called before each element is passed on. */
+  /** Called before a query emits an element downstream. */
   void delivers(FeedQuery query, Element<?> element);
 
   /**
-   * Whether the query skips an entry that can't be deserialized. It asks when all entries before it
-   * are passed on.
+   * Decides whether a query skips an entry that cannot be deserialized, and returns true if so. The
+   * query calls this method after it has emitted all earlier entries.
    *
-   * @param failure with which the query fails otherwise
-   * @param isListed whether the setting {@code skip-unreadable} names the entry
+   * @param failure the exception with which the query fails if the entry is not skipped
+   * @param isListed true if the setting {@code skip-unreadable} lists the entry
    */
   boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed);
 
-  /** Called when a live query in the one order begins. The result is run in its place. */
+  /**
+   * Called when a live query that is ordered by offset starts. Returns the query to run in its
+   * place, which may be the same query or, for example, a variant that stops at the current end of
+   * the feed.
+   */
   FeedQuery follows(FeedQuery live);
 
-  /** Gets what such a query has read, before anything is dropped; no entries at its end. */
+  /**
+   * Called with each chunk of entries that a live query has read, before any entries are filtered
+   * out. An empty chunk signals that the query has reached its end.
+   */
   void hasRead(List<Entry> chunk);
 
-  /** Passes the elements of a query on, and tells the observer, if there is one. */
+  /**
+   * A stream stage that passes on the elements of a query unchanged. If the stream has a {@link
+   * QueryObserver}, the stage notifies it of the query's materialization, its start and each
+   * element.
+   */
   final class Notifier<T> extends GraphStage<FlowShape<Element<T>, Element<T>>> {
     private final FeedQuery query;
     private final FlowShape<Element<T>, Element<T>> shape =

@@ -33,7 +33,11 @@ import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
-/** The read journal, with Pekko's Java interfaces. Serializers and adapters run in the stream. */
+/**
+ * The read journal of the event store, which implements Pekko's Java query interfaces. Each query
+ * reads its entries through {@link FeedSources}. Deserialization and event adapters run inside the
+ * query's stream.
+ */
 final class ReplicatedReadJournal implements RaftReadJournal {
   private final ExtendedActorSystem system;
   private final PluginStore store;
@@ -113,7 +117,10 @@ final class ReplicatedReadJournal implements RaftReadJournal {
     return bySlices(entityTypes, minSlice, maxSlice, offset, Mode.CURRENT);
   }
 
-  /** The types are sorted, so that their order in the application's list has no effect. */
+  /**
+   * Returns the merged events of several entity types within a range of slices. The types are
+   * sorted, so that their order in the application's list has no effect.
+   */
   private <E> Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> bySlices(
       List<String> entityTypes, int minSlice, int maxSlice, Offset offset, Mode mode) {
     var feeds =
@@ -250,7 +257,8 @@ final class ReplicatedReadJournal implements RaftReadJournal {
         element.value().metadata());
   }
 
-  @SuppressWarnings("unchecked") // Pekko's interface lets the caller name the type of the events.
+  // Pekko's interface lets the caller choose the event type, so the cast cannot be checked.
+  @SuppressWarnings("unchecked")
   private <E> org.apache.pekko.persistence.query.typed.EventEnvelope<E> typedEnvelope(
       Element<Adapted> element) {
     var entry = element.entry();

@@ -9,7 +9,10 @@ import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.query.ReadJournalProvider;
 import org.apache.pekko.persistence.query.scaladsl.ReadJournal;
 
-/** The query plugin {@code pekko-raft.persistence.query}. */
+/**
+ * The entry point of the query plugin {@code pekko-raft.persistence.query}. It provides the read
+ * journal of the event store for Pekko's Java and Scala APIs.
+ */
 public final class ReplicatedReadJournalProvider implements ReadJournalProvider {
   private final ScalaReadJournal forScala;
 
@@ -31,8 +34,10 @@ public final class ReplicatedReadJournalProvider implements ReadJournalProvider 
   }
 
   /**
-   * Adds the interface that Pekko has since 1.2. A class that declared it would not load on earlier
-   * versions.
+   * Wraps the read journal in a proxy that also implements {@code
+   * CurrentLastSequenceNumberByPersistenceIdQuery}, if that interface is available. Pekko added the
+   * interface in version 1.2, so a class that implemented it directly could not be loaded with
+   * earlier versions.
    */
   private static <T> T withNewerQuery(Class<T> api, T journal, String dsl) {
     Class<?> newer;

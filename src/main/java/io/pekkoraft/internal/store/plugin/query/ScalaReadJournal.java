@@ -16,7 +16,7 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
-/** The read journal, with Pekko's Scala interfaces. */
+/** Adapts {@link ReplicatedReadJournal} to Pekko's Scala query interfaces. */
 record ScalaReadJournal(ReplicatedReadJournal journal, Persistence persistence)
     implements RaftReadJournal {
   @Override

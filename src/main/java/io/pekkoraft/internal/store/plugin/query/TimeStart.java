@@ -21,13 +21,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Where a query from a time begins, and which entries it has.
+ * Translates the start time of a query into offsets. It determines the offset after which the query
+ * has to read, and which of the entries from there on belong to the result.
  *
- * @param ranges of the groups of the feed, by their numbers
+ * <p>A single offset is not enough. Clocks may have been set back, so each event group reports the
+ * ranges of offsets that it assigned at or after the time. In addition, the offsets of entries that
+ * were imported from another journal or store say nothing about their time, so those entries are
+ * selected by their timestamps.
+ *
+ * @param ranges the reply of each event group that stores slices of the query's feed, by group
+ *     number
  */
 record TimeStart(
     long millis, boolean isOfFuture, GroupLayout layout, Map<Integer, TimeRanges> ranges) {
-  /** Far beyond all offsets, and yet a bias can be added. */
+  /**
+   * The upper limit for the start time, in microseconds since 1970. It is far beyond the time of
+   * any offset, but low enough that adding the bias (the amount by which offsets run ahead of the
+   * clock) cannot overflow.
+   */
   private static final long MAX_MICROS = 1L << 60;
 
   static CompletionStage<TimeStart> find(
@@ -50,7 +61,7 @@ record TimeStart(
             });
   }
 
-  /** The query has no entry up to this offset, apart from imported ones. */
+  /** Returns an offset at or below which the query has no entries, apart from imported entries. */
   long after() {
     var end = ranges.values().stream().mapToLong(TimeRanges::end).max().orElseThrow();
     var after =
@@ -61,19 +72,26 @@ record TimeStart(
     return Math.max(after, importedTo());
   }
 
-  /** The offsets up to the result come from another journal, or from an export. */
+  /**
+   * Returns the offset up to which the offsets were assigned by another journal, or by a store
+   * whose export was imported.
+   */
   long importedTo() {
     return ranges.values().stream().mapToLong(TimeRanges::importedTo).max().orElseThrow();
   }
 
-  /** Whether the store of an imported export may have been written at the time, or later. */
+  /**
+   * Returns true if this store contains an imported export, and the exporting store may have been
+   * written to at or after the start time.
+   */
   boolean mayPrecedeExport() {
     return !Offsets.isImported(importedTo()) && millis <= Offsets.microsOf(importedTo()) / 1000;
   }
 
   /**
-   * All offsets above this one were assigned at or after the time. Unlike {@link #after}, it also
-   * covers the writes that have followed when a clock was set back.
+   * Returns an offset such that all higher offsets were assigned at or after the start time. The
+   * result is higher than {@link #after} if a clock was set back, because writes with a time before
+   * the start time may then follow writes with a later time.
    */
   long lastBefore() {
     var last = importedTo();
@@ -84,7 +102,10 @@ record TimeStart(
     return last;
   }
 
-  /** The offsets above {@code after} at which older events were put back. They may overlap. */
+  /**
+   * Returns the ranges of offsets above {@code after} at which older events were restored by
+   * undeleting their entity. The ranges are sorted by their start, and may overlap.
+   */
   List<TimeRanges.Range> undeletedAfter(long after) {
     return ranges.values().stream()
         .flatMap(group -> group.undeleted().stream())
@@ -102,8 +123,11 @@ record TimeStart(
   }
 
   /**
-   * Whether the query skips the entry if it has delivered none yet: the time has not come, or the
-   * marks are too coarse. A timestamp that is much earlier comes from a clock that was set back.
+   * Returns true if the query must skip this entry, provided that it has not delivered any entry
+   * yet. This applies to an entry with a timestamp before the start time in two cases: the start
+   * time was in the future when the query started, or the difference is within the precision of the
+   * {@link TimeMark}s that map offsets to times. Otherwise, a much earlier timestamp comes from a
+   * clock that was set back, and the entry is delivered.
    */
   boolean isTooEarly(Entry entry) {
     var early = millis - entry.timestamp();

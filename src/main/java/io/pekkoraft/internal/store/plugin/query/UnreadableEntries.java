@@ -17,9 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fails a query at an entry that a serializer or an adapter can't read, or lets it skip the entry.
- * The setting {@code skip-unreadable} decides. If a projection runs the query, its {@link
- * QueryObserver} does, because it must record the skip, and may have an operator's order.
+ * A stream stage that handles the entries of a query which a serializer or an event adapter cannot
+ * read. It either skips such an entry or fails the query.
+ *
+ * <p>An ordinary query skips the entry if the setting {@code skip-unreadable} lists it. If a
+ * projection runs the query, the projection's {@link QueryObserver} decides instead, because the
+ * projection must record the skip, and because an operator may have told it to skip the entry.
  */
 final class UnreadableEntries<T>
     extends GraphStage<FlowShape<UnreadableEntries.Decoded<T>, List<T>>> {
@@ -30,7 +33,9 @@ final class UnreadableEntries<T>
       FlowShape.of(Inlet.create("decoded.in"), Outlet.create("decoded.out"));
 
   /**
-   * @param values none after a failure
+   * The outcome of deserializing one entry.
+   *
+   * @param values the deserialized values, or an empty list if {@code failure} is set
    */
   record Decoded<T>(Entry entry, List<T> values, @Nullable Throwable failure) {}
 
@@ -70,7 +75,10 @@ final class UnreadableEntries<T>
     };
   }
 
-  /** A query reads many ids, so the error names the entry. */
+  /**
+   * Returns normally if the unreadable entry is to be skipped, and throws otherwise. A query reads
+   * the entries of many persistence ids, so the exception identifies the entry.
+   */
   private void skipOrThrow(Entry entry, Throwable cause, Optional<QueryObserver> observer) {
     var name = SkipList.nameOf(entry.persistenceId(), entry.number());
     var isListed = skipList.names().contains(name);

@@ -34,12 +34,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the stored entities of a namespace without their actors, and writes each change to the
- * audit log. It takes local persistence ids, and checks no consequences. Each deletion names what
- * it has seen, so that a delayed copy of it can't delete later data. Thread-safe; callbacks must
- * not block.
+ * Changes the stored entities of one namespace without involving their actors, and writes each
+ * change to the audit log. The public cleanup classes and the operator's repair commands use this
+ * class. It does not check the impact of a change, such as whether the entity can still recover
+ * afterward.
  *
- * @param timeout for each request
+ * <p>Methods that take an id expect the local persistence id, without the namespace. Each deletion
+ * first inspects the entity and includes the observed sequence number or revision in its request,
+ * so that a delayed duplicate of the request cannot delete data that was written later.
+ *
+ * <p>This class is thread-safe. Callbacks on the returned stages must not block.
+ *
+ * @param timeout the timeout for each request
  */
 public record EntityChanges(EventClient client, Duration timeout, Namespace namespace) {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
@@ -53,9 +59,11 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /**
-   * Blocks. Requests do not end if the actor system terminates, so the JDK limits the wait.
+   * Blocks until the stage completes, and returns its result. The wait is limited to ten times the
+   * request timeout. That limit uses a JDK timer, because requests never complete if the actor
+   * system terminates.
    *
-   * @throws IllegalStateException if another writer has come first
+   * @throws IllegalStateException if the entity was changed concurrently
    */
   public <R> R await(CompletionStage<R> requests) {
     try {
@@ -67,7 +75,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
     }
   }
 
-  /** The change is logged before it takes effect, so that a crash can't hide it. */
+  /**
+   * Writes {@code action} to the audit log, and then sends the request. The change is logged before
+   * it takes effect, so that a crash cannot leave a change unlogged. A failure is logged as well.
+   */
   public <R> CompletionStage<R> write(String action, IdRequest<R> request) {
     var id = PrintableText.line(request.persistenceId());
     AUDIT.info("Change of {}: {}.", id, action);
@@ -88,10 +99,12 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /**
-   * Deletes whatever the entity has now, and returns whether it existed.
+   * Deletes the data that the entity currently has, and returns true if the entity existed. If the
+   * entity is written concurrently, the deletion is retried a limited number of times.
    *
-   * @param keepsState true for Pekko's cleanup of events and snapshots, which leaves a gap for new
-   *     projections. Otherwise they ignore the entity
+   * @param keepsState true to delete only events and snapshots, as Pekko's cleanup does. A
+   *     projection that starts later then has a gap, which means that it is missing events. If
+   *     false, the durable state is deleted too, and projections that start later ignore the entity
    */
   public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
     return deleteEntity(id, keepsState, 1);
@@ -115,7 +128,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
                                     : deleteEntity(id, keepsState, attempt + 1)));
   }
 
-  /** Returns false if the entity was written meanwhile. */
+  /**
+   * Makes one attempt to delete an entity that has been inspected. Returns false if the entity has
+   * been written since the inspection.
+   */
   public CompletionStage<Boolean> tryToDelete(
       EntityInventory entity, Optional<String> version, boolean keepsState, boolean isRemoval) {
     var request =
@@ -125,7 +141,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
         keepsState ? "delete all events and snapshots" : "delete the entity", request);
   }
 
-  /** Returns false if another writer has come first. */
+  /**
+   * Logs and sends a change like {@link #write}. Returns true if the change succeeded, or false if
+   * it failed with a {@link SequenceConflict} because the entity was changed concurrently.
+   */
   public CompletionStage<Boolean> tryToWrite(String action, IdRequest<?> request) {
     return write(action, request)
         .thenApply(result -> true)
@@ -172,7 +191,12 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
                     .orElse(NOTHING));
   }
 
-  /** Keeps the newest snapshots while either bound asks for it, and returns the oldest of them. */
+  /**
+   * Deletes the older snapshots of an entity. Starting with the newest, snapshots are kept as long
+   * as they are among the {@code toKeep} newest or have a timestamp after {@code keepAfterMillis}.
+   * Returns the oldest snapshot that is kept. If no snapshot qualifies, nothing is deleted and the
+   * result is empty.
+   */
   public CompletionStage<Optional<SnapshotMetadata>> deleteOldSnapshots(
       String id, int toKeep, long keepAfterMillis) {
     return inspect(id)
@@ -208,9 +232,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /**
-   * Resets the chosen numbers, whose data must be deleted. It first waits for the projections that
-   * have yet to process that data, and fails with an {@link IllegalStateException} after the
-   * timeout.
+   * Resets the sequence number, the revision or both, so that they start at 1 again. The
+   * corresponding events or durable state must already have been deleted. The method first waits
+   * for the projections that still have to process the deleted data, and the stage fails with an
+   * {@link IllegalStateException} if they have not done so within the timeout.
    */
   public CompletionStage<Done> reset(String id, boolean sequenceNr, boolean revision) {
     if (!sequenceNr && !revision) {
@@ -253,7 +278,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
             });
   }
 
-  /** Changes one id after the other, up to the first failure. */
+  /** Applies {@code change} to the ids one after another, and stops at the first failure. */
   public static CompletionStage<Done> inTurn(
       List<String> ids, Function<String, CompletionStage<Done>> change) {
     var last = NOTHING;

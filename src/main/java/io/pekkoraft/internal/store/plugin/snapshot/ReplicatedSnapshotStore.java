@@ -28,20 +28,32 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
 import scala.runtime.BoxedUnit;
 
-/** The snapshot store plugin {@code pekko-raft.persistence.snapshot-store}. */
+/**
+ * The snapshot store plugin {@code pekko-raft.persistence.snapshot-store}, which keeps the
+ * snapshots of persistent actors in the replicated event store. When it loads a snapshot, it also
+ * reads the first page of the following events and hands that page to the journal through {@code
+ * RecoveryPrefetch}.
+ */
 class ReplicatedSnapshotStore extends SnapshotStore {
   private final PluginStore store;
 
-  /** A load must see the saves and deletions of its id that began before it. */
+  /**
+   * Runs the calls for each persistence id one at a time, so that a load sees all saves and
+   * deletions that started before it.
+   */
   private final CallOrder order;
 
   /**
-   * A test may replace only the journal. As without a snapshot store, its actors then find no
-   * snapshot and can save none.
+   * True if the actor system uses Pekko's test plugins, and therefore opens no event store. A test
+   * may replace only the journal and leave this plugin configured. Its actors then find no snapshot
+   * and cannot save one, as if there were no snapshot store.
    */
   private final boolean hasNoStore = TestPlugins.areUsedBy(context().system());
 
-  /** Of the save that has just failed, until Pekko asks to clean up after it. */
+  /**
+   * The metadata of the save that has just failed, or null. It is kept until Pekko asks this plugin
+   * to delete that snapshot, so that the plugin can ignore the deletion.
+   */
   private @Nullable SnapshotMetadata failedSave;
 
   ReplicatedSnapshotStore(Config section, String path) {
@@ -49,7 +61,11 @@ class ReplicatedSnapshotStore extends SnapshotStore {
     this.order = new CallOrder(store.executor());
   }
 
-  /** Each recovery begins with a message, but Pekko itself answers one that wants no snapshot. */
+  /**
+   * Discards the sender's prefetched events before any message is handled, because the message may
+   * start a new recovery. Doing this in {@code doLoadAsync} would not be enough, because Pekko does
+   * not call that method for a recovery that selects no snapshot.
+   */
   @Override
   public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
     store.prefetch().discardOf(sender());
@@ -73,7 +89,8 @@ class ReplicatedSnapshotStore extends SnapshotStore {
     var persistenceId = store.namespace().qualify(localId);
     var request = new Recover(persistenceId, bounded(criteria, criteria.maxSequenceNr()));
     var actor = sender();
-    // Before the request, so that a write which ends during it discards the page.
+    // Register the prefetch before sending the request, so that a write which completes in the
+    // meantime discards the page.
     var prefetch = store.prefetch().begin(persistenceId, actor);
     return PluginStore.toScala(
         order
@@ -91,10 +108,12 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
     var id = store.namespace().qualify(metadata.persistenceId());
-    // A snapshot must not be ahead of events that the store has lost: it would hide the loss.
+    // Require that the stored events reach the snapshot's sequence number. If the store has lost
+    // events, a snapshot that is ahead of them would hide the loss.
     var required = store.gaps().requiredAt(id, metadata.sequenceNr());
     var repairedAt = store.repairs().of(sender(), id);
-    // The serializer does not wait for earlier calls, because a classic actor may change its state.
+    // Start serializing without waiting for earlier calls, because a classic actor may mutate its
+    // state object in the meantime.
     var snapshot =
         CompletableFuture.completedFuture(metadata)
             .thenComposeAsync(of -> toRecord(of, state), store.serializers());
@@ -115,10 +134,12 @@ class ReplicatedSnapshotStore extends SnapshotStore {
   }
 
   /**
-   * A sequence number has one snapshot, so the timestamp is not needed.
+   * Deletes the snapshot with the given sequence number. The timestamp is ignored, because there is
+   * at most one snapshot for each sequence number.
    *
-   * <p>Pekko also calls this method after each failed save. A save is atomic, so that call could
-   * only delete a good snapshot, which may be all that is left of deleted events.
+   * <p>Pekko also calls this method after each failed save, to remove a partially written snapshot.
+   * That call is ignored. A save is atomic here, so the call could only delete a valid snapshot,
+   * which may be the only remaining record of deleted events.
    */
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
@@ -146,7 +167,11 @@ class ReplicatedSnapshotStore extends SnapshotStore {
                 .thenCompose(store::ask));
   }
 
-  /** An open range ends at the newest snapshot, so that a delayed attempt spares later ones. */
+  /**
+   * Returns the highest sequence number for a deletion of snapshots. If the criteria have no upper
+   * bound, the number of the newest existing snapshot is used, so that a delayed attempt of the
+   * request cannot delete snapshots that are saved later.
+   */
   private CompletionStage<Long> upperBound(
       String persistenceId, SnapshotSelectionCriteria criteria) {
     return criteria.maxSequenceNr() < Long.MAX_VALUE

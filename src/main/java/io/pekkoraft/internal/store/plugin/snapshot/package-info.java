@@ -1,2 +1,5 @@
-/** The replicated snapshot store: Pekko's {@code SnapshotStore} on the event store. */
+/**
+ * The replicated snapshot store, which implements Pekko's {@code SnapshotStore} on top of the event
+ * store.
+ */
 package io.pekkoraft.internal.store.plugin.snapshot;

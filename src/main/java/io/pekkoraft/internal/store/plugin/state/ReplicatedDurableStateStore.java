@@ -41,7 +41,12 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The durable state store, with Pekko's Java interface. Thread-safe. */
+/**
+ * The durable state store that keeps its states in the replicated event store. It implements
+ * Pekko's Java interfaces, including the queries for changes and persistence ids, and {@link
+ * ScalaDurableStateStore} adapts it to the Scala interfaces. Reads and writes of the same
+ * persistence id run in the order in which they were called. This class is thread-safe.
+ */
 public final class ReplicatedDurableStateStore
     implements DurableStateUpdateStore<Object>,
         DurableStateStoreQuery<Object>,
@@ -61,7 +66,10 @@ public final class ReplicatedDurableStateStore
     this.order = new CallOrder(store.executor());
   }
 
-  /** A deleted state keeps its revision, from which its entity counts on. */
+  /**
+   * Loads the durable state of a persistence id. For a deleted state, the result has no value but
+   * keeps the revision of the deletion, so that the entity continues to count from that revision.
+   */
   @Override
   public CompletionStage<GetObjectResult<Object>> getObject(String localId) {
     var persistenceId = store.namespace().qualify(localId);
@@ -117,7 +125,10 @@ public final class ReplicatedDurableStateStore
   }
 
   /**
-   * @param revision the stored revision plus one, as {@code DurableStateBehavior} passes it
+   * Deletes the durable state of a persistence id by replacing it with a tombstone.
+   *
+   * @param revision the revision of the deletion. It must be the stored revision plus one, which is
+   *     what {@code DurableStateBehavior} passes
    */
   @Override
   public CompletionStage<Done> deleteObject(String localId, long revision) {
@@ -193,7 +204,7 @@ public final class ReplicatedDurableStateStore
         .exceptionallyCompose(
             failure -> {
               var cause = ExceptionCauses.unwrapped(failure);
-              // DurableStateBehavior ignores the result of a deletion.
+              // Log the failure, because DurableStateBehavior ignores the result of a deletion.
               LOG.error(
                   "The deletion of the durable state of {} has failed: {}",
                   persistenceId,
@@ -209,7 +220,10 @@ public final class ReplicatedDurableStateStore
     return store.forCaller(order.run(persistenceId, call));
   }
 
-  /** A class of its own, which Pekko 1.0 never loads. */
+  /**
+   * Creates the {@code DeleteRevisionException}, which exists only since Pekko 1.1. The code is in
+   * a separate class, so that it is never loaded with Pekko 1.0.
+   */
   private static final class SincePekko11 {
     static Throwable wrongRevision(Throwable conflict) {
       return new DeleteRevisionException(conflict.getMessage());
@@ -217,8 +231,9 @@ public final class ReplicatedDurableStateStore
   }
 
   /**
-   * Lets the writer tell the repetition of a write from another write of the same revision. The
-   * upper half names this instance, and the lower half counts its writes.
+   * Returns a new id for a write, with which the event store distinguishes a retry from a different
+   * write of the same revision. The upper 32 bits are a random number that identifies this
+   * instance, and the lower 32 bits count its writes.
    */
   private long newWriteId() {
     return writer << Integer.SIZE | Integer.toUnsignedLong(writes.incrementAndGet());

@@ -7,7 +7,10 @@ import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.state.DurableStateStoreProvider;
 import org.apache.pekko.persistence.state.scaladsl.DurableStateStore;
 
-/** The durable state plugin {@code pekko-raft.persistence.state}. */
+/**
+ * The entry point of the durable state plugin {@code pekko-raft.persistence.state}. It provides a
+ * {@link ReplicatedDurableStateStore} for Pekko's Java and Scala APIs.
+ */
 public final class ReplicatedDurableStateStoreProvider implements DurableStateStoreProvider {
   private final Persistence persistence;
   private final ReplicatedDurableStateStore store;
@@ -25,7 +28,10 @@ public final class ReplicatedDurableStateStoreProvider implements DurableStateSt
     return store;
   }
 
-  /** {@code DurableStateBehavior} uses this one, also for Java entities. */
+  /**
+   * Returns the store for the Scala API. {@code DurableStateBehavior} uses this variant even for
+   * entities that are written in Java.
+   */
   @Override
   public DurableStateStore<Object> scaladslDurableStateStore() {
     return new ScalaDurableStateStore(store, persistence);

@@ -18,7 +18,7 @@ import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
 
-/** The durable state store, with Pekko's Scala interfaces. */
+/** Adapts {@link ReplicatedDurableStateStore} to Pekko's Scala interfaces for durable state. */
 public record ScalaDurableStateStore(ReplicatedDurableStateStore store, Persistence persistence)
     implements DurableStateUpdateStore<Object>,
         DurableStateStoreQuery<Object>,
