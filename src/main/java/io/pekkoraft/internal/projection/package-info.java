@@ -1,18 +1,23 @@
 /**
- * Projections and views, which read the events of the store and keep their offsets and rows in it.
- * Each package uses only those before it in this list: {@code state} (the stored values and the
- * requests), {@code rules} (what a writer does with each request), {@code protocol} (the requests
- * between nodes), {@code view} (reading and changing rows and offsets), and then {@code runtime}
- * (running an instance) and {@code admin} (status and inspection).
+ * Implements projections that keep their offsets in the event store, and views, which are read
+ * models whose rows a projection also keeps in the event store.
  *
- * <p>The store does not depend on this layer. A node passes it two interfaces: {@link
- * io.pekkoraft.internal.store.schema.ProjectionDecider} for the writers, and {@link
- * io.pekkoraft.internal.store.client.ProjectionProtocol} for the clients. The store itself owns the
- * reserved ids ({@code ProjectionIds}), the holding back of deleted events ({@code Holds}, {@code
- * Sweeper}), and the reads of its own indexes ({@code FeedRequests}).
+ * <p>Each subpackage uses only the subpackages that precede it in this list: {@code state} (the
+ * stored values and the requests), {@code rules} (how an event group's writer, the actor that
+ * validates requests on the leader, handles each request), {@code protocol} (the requests between
+ * nodes), {@code view} (reading and changing rows and offsets), and finally {@code runtime}
+ * (running a projection instance) and {@code admin} (status and inspection).
  *
- * <p>Higher layers have the parts that belong to their own task: the HTTP route ({@code
- * ProjectionsRoute}), the gauges ({@code ClusterGauges}), the lines of an export ({@code Lines}),
- * and the step in which an erasure waits for projections ({@code ProjectionWait}).
+ * <p>The event store does not depend on this layer. Instead, a node passes two interfaces to the
+ * store: {@link io.pekkoraft.internal.store.schema.ProjectionDecider} for the writers, and {@link
+ * io.pekkoraft.internal.store.client.ProjectionProtocol} for the clients. The store itself is
+ * responsible for the persistence ids that are reserved for projections ({@code ProjectionIds}),
+ * for retaining deleted events until projections have processed them ({@code DeletionHolds}, {@code
+ * Sweeper}), and for reading its own indexes ({@code FeedRequests}).
+ *
+ * <p>Some code that concerns projections is in higher layers, with the feature that it belongs to:
+ * the HTTP route ({@code ProjectionsRoute}), the gauges ({@code ClusterGauges}), the lines of an
+ * export file ({@code ExportLines}), and the step in which the erasure of deleted data waits for
+ * projections ({@code ProjectionWait}).
  */
 package io.pekkoraft.internal.projection;

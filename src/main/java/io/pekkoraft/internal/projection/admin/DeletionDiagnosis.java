@@ -20,10 +20,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Tells what deletions mean for projections, for one status: which events wait for them, and which
- * they lack. Its reads may be stale, so that the status does not wait for a quorum.
+ * Determines how deletions of events affect projections, for the projection status. One object
+ * serves one status request, and answers two questions about a projection:
  *
- * @param holders of the groups that have answered
+ * <ul>
+ *   <li>How many deleted events does the store retain ("hold back") because the projection has not
+ *       processed them yet?
+ *   <li>Does the projection have a gap, that is, were events removed before the projection had
+ *       processed them?
+ * </ul>
+ *
+ * <p>The reads may be stale, so that the status does not have to wait for a quorum.
+ *
+ * @param holders the retained events, with one entry for each projection and Raft group. Groups
+ *     that have not responded are omitted
  */
 record DeletionDiagnosis(
     EventClient client, Duration timeout, CompletionStage<List<Holder>> holders) {
@@ -51,7 +61,10 @@ record DeletionDiagnosis(
   }
 
   /**
-   * @param stored empty if its group does not answer
+   * Returns whether the projection has a gap, and whether that gap has been accepted.
+   *
+   * @param stored the stored state of the projection, or empty if the group that stores it has not
+   *     responded. The gap is then {@code UNKNOWN}
    */
   CompletionStage<Gap> gapOf(Optional<ProjectionState> stored) {
     if (stored.isEmpty()) {

@@ -10,13 +10,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the nodes say about the instances of projections that they have started, and which states
- * follow from that.
+ * The reports in which nodes describe the projection instances that they have started. An instance
+ * is the part of a projection that has one {@code ProjectionId}.
  *
- * @param silentNodes may run any instance
+ * <p>The event store records offsets and pauses, but only the nodes can observe whether an instance
+ * is running or failing. {@link ProjectionMonitor} therefore collects these reports, and derives
+ * instance states and problems from them.
+ *
+ * @param silentNodes the nodes that have not responded. Any instance may be running on these nodes
  */
 record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
-  /** One or two failures are normal, for example while an instance moves to another node. */
+  /**
+   * The number of consecutive failures at which an instance is reported as a problem. One or two
+   * failures are normal, for example while an instance moves to another node.
+   */
   private static final int FAILURES_OF_A_PROBLEM = 3;
 
   record OnNode(String node, Report report) {
@@ -41,10 +48,14 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
   }
 
   /**
-   * Leaves out the runs that are about to end, because a rebuild has ended. Until such a run
-   * notices that, its node reports the instance twice, and one report concerns rows that are gone.
+   * Returns these reports without those of runs that are about to stop because a rebuild has
+   * finished or was canceled.
    *
-   * @param buildNumber the only one that is live
+   * <p>During a rebuild of a view, an instance has one run for each of two builds (sets of offsets
+   * and rows). Until the run of the discarded build notices the change, its node reports the
+   * instance twice, and one of the reports concerns rows that no longer exist.
+   *
+   * @param buildNumber the number of the only build that still exists
    */
   InstanceReports withoutReplacedRuns(long buildNumber) {
     var current =
@@ -63,9 +74,10 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
   }
 
   /**
-   * The state of the instance that all these reports concern.
+   * Returns the state of an instance. All reports in this object must concern that instance.
    *
-   * @param isPaused empty if the store has not said so
+   * @param isPaused whether the instance is paused, or empty if the stored state of the projection
+   *     is not available
    */
   State state(Optional<Boolean> isPaused) {
     var live = reports().filter(it -> !it.hasEnded()).toList();
@@ -79,7 +91,10 @@ record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
     return live.isEmpty() ? State.STOPPED : State.RUNNING;
   }
 
-  /** One for each projection that keeps failing. Anyone may read them, so they quote no failure. */
+  /**
+   * Returns one problem for each projection that keeps failing. The problems do not quote the
+   * failures, because they can be read without the admin token.
+   */
   List<Problem> problems() {
     var failing = where(InstanceReports::keepsFailing);
     return failing

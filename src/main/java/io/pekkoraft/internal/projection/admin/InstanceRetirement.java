@@ -17,17 +17,28 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * Retires an instance that the application no longer starts. The store can't tell such an instance
- * from one that is down, so each deleted event of its source would wait for it for days, and delay
- * erasures.
+ * Retires a projection instance that the application no longer starts, on behalf of {@code ctl
+ * retire} and {@code ProjectionAdmin}.
  *
- * @param state the served generation with all instances. The retirement fails if the instance has
- *     made progress since this state was read
+ * <p>The event store retains deleted events until the projection instances that read them have
+ * processed them, and it cannot distinguish a removed instance from an instance that is down.
+ * Without a retirement, each deleted event of the instance's source would therefore be retained for
+ * days, which delays the erasure of the data from disk.
+ *
+ * @param state the state of the served build (the offsets and rows that are currently in use), with
+ *     all instances. The retirement fails if the instance has made progress since this state was
+ *     read
+ * @param key the key of the instance's {@code ProjectionId}
  */
 public record InstanceRetirement(StoredProjection stored, ProjectionState state, String key) {
   /**
-   * @param status was collected after {@code state} was read
-   * @param force whether the operator accepts that the instance has not processed all its events
+   * Retires the instance, unless it has already been retired. The retirement is rejected with an
+   * {@link IllegalStateException} if, for example, the instance may still be running or a rebuild
+   * is in progress.
+   *
+   * @param status the status of the projection, which must have been collected after {@code state}
+   *     was read
+   * @param force true to retire the instance even if it has not processed all events of its source
    */
   public CompletionStage<Done> retire(ProjectionStatus status, boolean force) {
     if (state.instanceOrNew(key).isGivenUp()) {

@@ -11,12 +11,17 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** The bodies of the requests that concern one projection. The URL has its name. */
+/**
+ * The JSON bodies of the HTTP requests and responses with which an operator manages one projection.
+ * The name of the projection is part of the URL, so the requests do not contain it.
+ */
 public interface ProjectionApi {
   record NoFields() {}
 
   /**
-   * @param instance empty for all
+   * The request to pause or resume a projection.
+   *
+   * @param instance the key of the instance to pause or resume, or empty for all instances
    */
   @JsonInclude(NON_ABSENT)
   record PauseRequest(Optional<String> instance) {}
@@ -32,7 +37,10 @@ public interface ProjectionApi {
       Optional<Integer> limit) {}
 
   /**
-   * @param key a text, or the list of the parts of a compound key
+   * The request to read or delete one row of a view.
+   *
+   * @param key the parts of the row's key. In JSON, a simple key is a string, and a compound key is
+   *     an array
    */
   @JsonInclude(NON_ABSENT)
   record RowRequest(
@@ -44,34 +52,42 @@ public interface ProjectionApi {
 
   record SkipRequest(String instance, String offset) {}
 
-  /** It has either {@code after} or {@code from}. */
+  /**
+   * The request to set the offset of an instance. Exactly one of {@code after} (an offset) and
+   * {@code from} (a time) must be present.
+   */
   @JsonInclude(NON_ABSENT)
   record SetOffsetRequest(
       String instance, Optional<Long> after, Optional<Instant> from, boolean force) {}
 
   /**
-   * @param count also of those that the list has no room for
+   * The response that lists the events that a projection has skipped.
+   *
+   * @param count the total number of skipped events, including those that did not fit into the
+   *     size-limited list
    */
   record SkippedEvents(long count, List<SkippedEvent> events) {}
 
-  /** The response to each change. */
+  /** The response to a request that changes a projection. */
   record Changed(String projection) {}
 
   /**
-   * A row of a view, for a person to read. The application gets its objects from a {@code
-   * ViewReader}.
+   * A row of a view in human-readable form. An application reads rows as objects through a {@code
+   * ViewReader} instead.
    *
-   * @param key a compound one is written as in {@code (order-7, 3)}
-   * @param value the row, if one of Pekko's Jackson serializers has written it, and otherwise its
-   *     {@code toString} as a JSON string
-   * @param unreadable why this node can't deserialize it; the value is then JSON's null
+   * @param key the key of the row. A compound key is written as in {@code (order-7, 3)}
+   * @param value the JSON of the row if one of Pekko's Jackson serializers wrote it, and otherwise
+   *     the row's {@code toString} as a JSON string
+   * @param unreadable the reason why this node cannot deserialize the row. If a reason is present,
+   *     {@code value} is JSON's null
    */
   record Row(String key, JsonNode value, Optional<String> unreadable) {}
 
   /**
-   * Consecutive rows of a view.
+   * A page of consecutive rows of a view.
    *
-   * @param next the token of the next page, which contains a key; empty after the last page
+   * @param next the token with which to request the next page, or empty on the last page. The token
+   *     contains a row key
    */
   record RowPage(List<Row> rows, Optional<String> next) {}
 }

@@ -29,9 +29,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Combines what the store and the nodes know of a projection.
+ * Computes the {@link ProjectionStatus} of a projection for {@link ProjectionMonitor}. It combines
+ * the state in the event store (offsets, pauses and skipped events) with the reports of the nodes
+ * about running and failing instances.
  *
- * @param showsData whether the status may have texts of the application
+ * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
+ * since a rebuild started. While a view is being rebuilt, the status describes two builds: the
+ * served build, which readers use, and the build that the rebuild is filling.
+ *
+ * @param showsData true if the status may include text that could reveal application data, such as
+ *     exception messages and tags
  */
 record ProjectionDiagnosis(
     InstanceReports nodes,
@@ -40,7 +47,10 @@ record ProjectionDiagnosis(
     boolean showsData) {
 
   /**
-   * @param stored empty if its group does not answer, or if no instance has reached the store yet
+   * Returns the status of a projection, including the progress of its rebuild if there is one.
+   *
+   * @param stored the stored state of the projection. Empty if the group that stores it has not
+   *     responded, or if no instance has registered in the store yet
    */
   CompletionStage<ProjectionStatus> status(String name, Optional<ProjectionState> stored) {
     var own = nodes.where(report -> report.name().equals(name));
@@ -50,7 +60,8 @@ record ProjectionDiagnosis(
       return status(name, stored, current.orElse(own), Optional.empty());
     }
     Predicate<Report> isOfRebuild = it -> it.buildNumber() == next.get().header().buildNumber();
-    // An instance that leaves the frozen rows alone has not stopped.
+    // While the served build is frozen (accepts no more events), instances run only for the
+    // rebuild. Count their reports for the served build too, so that they are not shown as stopped.
     var header = stored.get().header();
     var served = header.isFrozen() ? own : own.where(isOfRebuild.negate());
     return status(name, next, own.where(isOfRebuild), Optional.empty())
@@ -64,15 +75,19 @@ record ProjectionDiagnosis(
         .thenCompose(rebuild -> status(name, stored, served, Optional.of(rebuild)));
   }
 
-  /** The status of one generation. */
+  /**
+   * Returns the status of one build.
+   *
+   * @param own the reports of the instances that run for this build
+   */
   private CompletionStage<ProjectionStatus> status(
       String name,
       Optional<ProjectionState> stored,
       InstanceReports own,
       Optional<Rebuild> rebuild) {
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
-    // An instance that was refused at its start has no source and no offset, and is not missed
-    // after the rollback.
+    // Omit stored instances that have neither a source nor an offset. Such an instance was rejected
+    // when it started, and must not be shown as stopped after the deployment has been rolled back.
     stored.stream()
         .flatMap(it -> it.instances().stream())
         .filter(it -> !it.isRetired() && !it.isGivenUp())
@@ -89,7 +104,8 @@ record ProjectionDiagnosis(
         .filter(StoredOffset::isOfPartition)
         .forEach(it -> partitions.put(it.key(), offsets.text(it.value().get(), showsData)));
     var view = stored.flatMap(ProjectionState::view).map(ProjectionDiagnosis::sizeOf);
-    // A rebuild also clears the list of the instances.
+    // Compute a fallback state for a projection without instances. This case also occurs after a
+    // rebuild, which clears the stored list of instances.
     var withoutInstances = own.state(stored.map(it -> it.header().pause().isPaused()));
     var instances =
         keys.stream().map(key -> instance(key, stored, own.where(it -> it.key().equals(key))));
@@ -153,15 +169,18 @@ record ProjectionDiagnosis(
             .filter(it -> it.instance().equals(Optional.of(key)))
             .toList();
 
-    // The end of another source is unknown, so only the envelopes that have arrived tell its lag.
+    // If the source is not this event store, its latest offset is unknown. Then use the age of the
+    // oldest envelope that has been received but not committed as the lag.
     var lag = offsets.lag(positions).thenApply(known -> known.or(() -> pending));
     return lag.thenApply(it -> new Instance(key, state, names, text, it, failures, lastFailure));
   }
 
   /**
-   * The parts that no instance reads need the same attention as an instance that has stopped.
+   * Returns a pseudo-instance for each part of the projection's source that no instance reads, such
+   * as a range of slices. These parts appear in the status because they need the same attention as
+   * an instance that has stopped.
    *
-   * @param none has no report, but the nodes that are silent
+   * @param none an object that contains no reports, but lists the nodes that have not responded
    */
   private Stream<CompletionStage<Instance>> uncovered(
       ProjectionState stored, InstanceReports none) {
@@ -171,7 +190,11 @@ record ProjectionDiagnosis(
         .map(position -> uncovered(position, nameOf(position.feed(), stored), state));
   }
 
-  /** A tag may name a person, so without the admin token it gets a number. */
+  /**
+   * Returns the name under which the status lists a tag or slice range that no instance reads.
+   * Unless {@code showsData} is set, a tag is replaced by a number, because a tag may identify a
+   * person.
+   */
   private String nameOf(Feed feed, ProjectionState stored) {
     if (feed.isBySlices()) {
       return feed.name() + ":" + feed.minSlice() + "-" + feed.maxSlice();

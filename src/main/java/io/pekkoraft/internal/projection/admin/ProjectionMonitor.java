@@ -34,9 +34,14 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Collects the status of projections, on any node. The groups know their offsets and pauses, and
- * only the nodes know which instances run or fail. Monitoring polls the list of projections, so
- * that list uses stale reads, which need no round of messages to a quorum. Thread-safe.
+ * Collects the status of projections. It can be used on any node.
+ *
+ * <p>The status has two sources. The Raft groups of the event store hold the offsets and pauses,
+ * and only the nodes can report which instances are running or failing. This class queries both,
+ * and {@link ProjectionDiagnosis} combines the responses.
+ *
+ * <p>Monitoring systems poll the list of projections, so that list uses stale reads, which do not
+ * need a round of messages to a quorum. This class is thread-safe.
  */
 public final class ProjectionMonitor {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -46,18 +51,24 @@ public final class ProjectionMonitor {
   private final Placement placement;
   private final EventClient client;
 
-  /** The request is the name by which the caller knows the node. */
+  /**
+   * The service that returns the reports of the instances on one node. The request is the name that
+   * the caller uses for that node, with which the node labels its reports.
+   */
   private final TypedService<String, InstanceReports> ofOneNode;
 
   private final TypedService<Empty, InstanceReports> ofAllNodes;
   private final CachedRequest<Listing> overview;
 
-  /** Keeps a projection listed while its group does not answer. */
+  /**
+   * The names of the projections in the previous listing. They keep a projection listed while the
+   * group that stores it does not respond.
+   */
   private volatile Set<String> lastNames = Set.of();
 
   private volatile List<Problem> lastProblems = List.of();
 
-  /** Begins to answer the other nodes. */
+  /** Creates the monitor, and starts responding to the requests of other nodes. */
   public ProjectionMonitor(ActorSystem<?> system, Placement placement, EventClient client) {
     this.system = system;
     this.placement = placement;
@@ -80,13 +91,20 @@ public final class ProjectionMonitor {
         new CachedRequest<>(SystemClock.of(system), MAX_AGE, () -> list(/* showsData= */ false));
   }
 
-  /** For callers without the admin token. Calls within one second share their result. */
+  /**
+   * Returns the status of all projections without any application data, for callers that do not
+   * have the admin token. Calls within one second share the same result.
+   */
   public CompletionStage<Listing> overview() {
     return overview.get();
   }
 
   /**
-   * @param showsData whether the result may have texts of the application
+   * Returns the status of all projections, and the names of the groups and nodes that have not
+   * responded.
+   *
+   * @param showsData true if the result may include text that could reveal application data, such
+   *     as exception messages and tags
    */
   public CompletionStage<Listing> list(boolean showsData) {
     var layout = client.layout();
@@ -125,7 +143,10 @@ public final class ProjectionMonitor {
             RaftDispatchers.clients(system));
   }
 
-  /** The status of one projection, with the texts of the application. */
+  /**
+   * Returns the status of one projection, including text that could reveal application data, such
+   * as exception messages.
+   */
   public CompletionStage<ProjectionStatus> status(ProjectionState stored) {
     return askNodes()
         .thenComposeAsync(
@@ -135,7 +156,7 @@ public final class ProjectionMonitor {
             RaftDispatchers.clients(system));
   }
 
-  /** The problems of all projections. It needs no quorum. */
+  /** Returns the problems of all projections. No quorum is needed. */
   public CompletionStage<List<Problem>> problems() {
     return askNodes()
         .thenCombine(
@@ -143,7 +164,11 @@ public final class ProjectionMonitor {
             (nodes, stored) -> Stream.concat(nodes.problems().stream(), stored.stream()).toList());
   }
 
-  /** A silent group must not delay the status of the cluster, so the last answer stands in. */
+  /**
+   * Returns the problems that follow from the stored state of the projections. If the listing takes
+   * longer than one second or fails, the previous result is returned, because an unresponsive group
+   * must not delay the cluster status.
+   */
   private CompletionStage<List<Problem>> storedProblems() {
     var answer =
         overview()
@@ -168,7 +193,8 @@ public final class ProjectionMonitor {
   }
 
   /**
-   * Nodes without a data directory are not connected to each other, so they let another node ask.
+   * Collects the instance reports of all nodes. Nodes without a data directory are not connected to
+   * each other, so such a node asks another node to collect the reports on its behalf.
    */
   private CompletionStage<InstanceReports> askNodes() {
     if (placement.node().isEmpty()) {

@@ -9,8 +9,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Derives the problems of the cluster's status from the status of a projection. Those of failing
- * instances come from {@link InstanceReports} instead, because they must show without the store.
+ * Derives problems for the cluster status from the status of one projection: missed events,
+ * deletions that are delayed by a stopped or paused instance, and failed indexes. Problems about
+ * failing instances come from {@link InstanceReports} instead, because they must be reported even
+ * if the event store is unavailable.
  */
 final class ProjectionProblems {
   private ProjectionProblems() {}
@@ -35,9 +37,14 @@ final class ProjectionProblems {
                     + " --force`."));
   }
 
-  /** Deleted events also wait for running instances, but only briefly. */
+  /**
+   * Returns a problem if the store retains deleted events for the projection while one of its
+   * instances is stopped or paused. Deleted events are also retained for running instances, but
+   * only briefly, so that case is not reported.
+   */
   private static Optional<Problem> heldDeletions(ProjectionStatus status) {
-    // A rebuild holds the events of an instance that it waits for, whatever that one's old lag is.
+    // During a rebuild, count a stopped or paused instance even if its lag is 0. The rebuild waits
+    // for that instance, and meanwhile retains the deleted events of its source.
     var idle =
         buildsOf(status)
             .flatMap(it -> it.instances().stream())

@@ -18,12 +18,15 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Reads a projection's state, skipped events and rows for an operator, also on a node that lacks
- * its classes. A stage fails with a {@link NoSuchElementException} if there is no such projection,
- * view or table. Thread-safe.
+ * Reads the state, the skipped events and the view rows of a projection for an operator. It also
+ * works on a node that does not have the application's classes. {@code ProjectionAdmin} and the
+ * HTTP routes use this class.
+ *
+ * <p>A returned stage fails with a {@link NoSuchElementException} if the projection, view or table
+ * does not exist. This class is thread-safe.
  */
 public final class ProjectionReader {
-  /** The maximum {@code limit} of a page. */
+  /** The maximum number of rows that can be requested in one call of {@link #rows}. */
   public static final int MAX_PAGE_SIZE = 1000;
 
   private final ActorSystem<?> system;
@@ -43,25 +46,28 @@ public final class ProjectionReader {
   }
 
   /**
-   * The events that a projection has skipped since it was created or rebuilt, oldest first. Only
-   * the first 1000 are listed. After more, the status says that the projection is incomplete.
+   * Returns the events that a projection has skipped since it was created or rebuilt, oldest first.
+   * At most the first 1000 events are listed. If the projection has skipped more events than the
+   * list holds, its status reports it as incomplete.
    */
   public CompletionStage<List<SkippedEvent>> skipped(String name) {
     return forCaller(existing(name).thenCompose(skipsOf(name)::list));
   }
 
   /**
-   * A page of the rows of a table, in the order of their keys. A page also ends at about 128 KiB.
+   * Returns a page of the rows of a table, in key order. A page contains fewer than {@code limit}
+   * rows if it reaches about 128 KiB.
    *
-   * @param table its name; empty for the view's unnamed table
-   * @param within the first parts of a compound key. A number or an instant is written as in {@code
-   *     42} or {@code 2027-01-31T12:00:00Z}
-   * @param prefix of the keys, or of the part after those; empty for all rows
-   * @param after the token of the previous page; empty for the first page
-   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
-   * @return fails with an {@link IllegalArgumentException} if the parts don't fit the table's keys
-   *     or the token is malformed, and with an {@link IllegalStateException} if the view was
-   *     dropped since the first page
+   * @param table the name of the table, or the empty string for the view's unnamed table
+   * @param within the leading parts that a compound key must have. A number or an instant is
+   *     written as in {@code 42} or {@code 2027-01-31T12:00:00Z}
+   * @param prefix the prefix of the key, or of the key part that follows {@code within}. A number
+   *     or an instant must match completely. The empty string matches all rows
+   * @param after the token from the previous page, or empty for the first page
+   * @param limit the maximum number of rows, from 1 to {@link #MAX_PAGE_SIZE}
+   * @return a stage that fails with an {@link IllegalArgumentException} if the key parts do not
+   *     match the key type of the table or if the token is malformed, and with an {@link
+   *     IllegalStateException} if the view has been dropped since the first page was read
    * @throws IllegalArgumentException if the limit is out of range
    */
   public CompletionStage<RowPage> rows(
@@ -79,9 +85,9 @@ public final class ProjectionReader {
   }
 
   /**
-   * The row with a key in a table, if there is one.
+   * Returns the row with the given key in a table, or empty if there is no such row.
    *
-   * @param key all its parts, written as for {@link #rows}
+   * @param key all parts of the key, in the format described for {@link #rows}
    */
   public CompletionStage<Optional<Row>> row(String name, String table, List<String> key) {
     return forCaller(tableOf(name, table).thenCompose(it -> it.row(key)));
@@ -108,7 +114,11 @@ public final class ProjectionReader {
             });
   }
 
-  /** After a rebuild, the store learns of the view only when an instance starts. */
+  /**
+   * Returns the state of a projection, and fails if the projection is known to have no view. A
+   * projection without any recorded instance is accepted, because after a rebuild the store records
+   * the view only when an instance starts.
+   */
   public CompletionStage<ProjectionState> withView(String name) {
     return existing(name)
         .thenApply(

@@ -27,19 +27,24 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Lists the skipped events of a projection, and lets an operator skip one.
+ * Lists the events that a projection has skipped, and lets an operator skip an event on which an
+ * instance keeps failing.
  *
- * <p>Moving the offset past the event would be simple. But it would also pass the events that the
- * instance has buffered before it, and it would skip an event that has succeeded meanwhile. So the
- * operator only stores an order that names the event. The instance tries the event once more, and
- * skips it if it fails.
+ * <p>Simply moving the offset past the event would be wrong in two ways. It would also skip the
+ * earlier events that the instance has buffered but not committed, and it would skip the event even
+ * if processing it has succeeded in the meantime. Therefore the operator only stores a <em>skip
+ * order</em>, which names the instance and the offset of the event. The instance tries the event
+ * once more, and skips it if it fails again.
+ *
+ * <p>While a view is being rebuilt, it has two builds (sets of offsets and rows). The skip order is
+ * stored in each build in which the instance is failing on the event.
  */
 public record ProjectionSkips(
     ActorSystem<?> system, ProjectionMonitor monitor, StoredProjection stored) {
   private static final int PARALLEL_LOOKUPS = 8;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-  /** Oldest first. */
+  /** Returns the skipped events that are listed for the given build, oldest first. */
   public CompletionStage<List<SkippedEvent>> list(ProjectionState state) {
     var feeds = SourcePositions.of(state).stream().map(Position::feed).distinct().toList();
     var source = new FeedLookup(system, feeds);
@@ -55,7 +60,11 @@ public record ProjectionSkips(
     return stored.read(new ReadSkips(stored.name(), state.header().buildNumber()));
   }
 
-  /** If the skip has not recorded its event, the event can be looked up until it is deleted. */
+  /**
+   * Returns the persistence id and sequence number of a skipped event. If the skip record does not
+   * contain them, the event is looked up by its offset, which is possible until the event is
+   * deleted.
+   */
   private static CompletionStage<Optional<SkipRecord.Event>> eventOf(
       SkipRecord skip, FeedLookup source) {
     return skip.number()
@@ -79,7 +88,12 @@ public record ProjectionSkips(
         Instant.ofEpochMilli(skip.at()));
   }
 
-  /** Completes when the event is on the list. */
+  /**
+   * Orders an instance to skip the event at an offset. The returned stage completes when the
+   * instance has recorded the skip. It fails with an {@link IllegalStateException} if the instance
+   * is not failing on that event and has not skipped it earlier, or if the instance does not skip
+   * the event within the timeout.
+   */
   public CompletionStage<Done> skip(ProjectionState state, String key, String offset) {
     return monitor
         .status(state)
@@ -98,7 +112,11 @@ public record ProjectionSkips(
             });
   }
 
-  /** After an order, the instance has forgotten its failure, but may not have skipped yet. */
+  /**
+   * Returns true if the instance is failing at the given offset or, when it reports no failing
+   * offset, has a pending skip order for that offset. The second case is needed because an instance
+   * resets its failure count when it receives an order, which is before it has skipped the event.
+   */
   private static boolean isAt(
       ProjectionState state, ProjectionStatus status, String key, String offset) {
     return failingAt(status, key).or(() -> state.skips().orderOf(key)).equals(Optional.of(offset));
@@ -118,7 +136,10 @@ public record ProjectionSkips(
         .flatMap(Failure::offset);
   }
 
-  /** Repeating a command that has succeeded is no error. */
+  /**
+   * Succeeds if the event has already been skipped, and fails otherwise. This allows an operator to
+   * repeat a successful skip command without an error.
+   */
   private CompletionStage<Done> requireSkipped(
       ProjectionState state, ProjectionStatus status, String key, String offset) {
     return CompletionStages.all(state.live().stream().map(it -> isListed(it, key, offset)).toList())
@@ -164,10 +185,15 @@ public record ProjectionSkips(
         .runWith(Sink.head(), system);
   }
 
-  /** Fails if the order can have no effect any more. */
+  /**
+   * Returns true if the instance has carried out the skip order, and false if the order is still
+   * pending. The stage fails if the order can no longer take effect, for example because the
+   * instance has processed the event successfully.
+   */
   private CompletionStage<Boolean> isFollowed(long build, String key, String offset) {
-    // The order is read last. Otherwise the instance could skip the event and fail at the next one
-    // between the two reads, which would look as if it had passed the event without a skip.
+    // Read the failing offset first and the stored order last. Otherwise the instance could skip
+    // the event and fail on the next event between the two reads, which would look as if it had
+    // processed the event without a skip.
     return failingAt(build, key)
         .thenCompose(
             at ->

@@ -4,15 +4,18 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An event that a projection has passed without processing it, or an offset that was set by hand.
+ * An entry in the list of skips that is shown to operators. It describes either an event that a
+ * projection has passed over without processing it, or a manual change of an instance's offset.
  *
- * @param instance the key of the {@code ProjectionId}
- * @param offset of the event, as text; for {@link Reason#MOVED}, the new offset of the instance
- * @param persistenceId empty if the event is not from this store, or if the event is deleted and
- *     the skip has not recorded its entity
- * @param sequenceNr of the event, or the revision of a durable state; empty like the id
- * @param cause the class of the exception, whose message is only in the log; empty for {@link
- *     Reason#MOVED}
+ * @param instance the key of the instance's {@code ProjectionId}
+ * @param offset the offset of the event, as text. For {@link Reason#MOVED}, the new offset of the
+ *     instance
+ * @param persistenceId the persistence id of the event. Empty if the event is not from this event
+ *     store, or if the event has been deleted and its persistence id was not recorded with the skip
+ * @param sequenceNr the sequence number of the event, or the revision of a durable state. Empty in
+ *     the same cases as {@code persistenceId}
+ * @param cause the class name of the exception that caused the skip. The message of the exception
+ *     appears only in the log. Empty for {@link Reason#MOVED}
  */
 public record SkippedEvent(
     String instance,
@@ -23,15 +26,20 @@ public record SkippedEvent(
     Optional<String> cause,
     Instant time) {
 
-  /** Who has decided. */
+  /** The reason why an event was skipped. */
   public enum Reason {
-    /** The recovery strategy {@code skip} or {@code retryAndSkip}. */
+    /**
+     * The handler failed, and the projection has the recovery strategy {@code skip} or {@code
+     * retryAndSkip}.
+     */
     STRATEGY,
-    /** An operator, with {@code ctl skip} or {@code ProjectionAdmin.skip}. */
+    /** An operator requested the skip with {@code ctl skip} or {@code ProjectionAdmin.skip}. */
     OPERATOR,
-    /** The setting {@code skip-unreadable}. */
+    /**
+     * The event could not be deserialized, and is listed in the setting {@code skip-unreadable}.
+     */
     SETTING,
-    /** The offset was set by hand, which may have passed or repeated any number of events. */
+    /** The offset was set manually, which may have skipped or repeated any number of events. */
     MOVED
   }
 }

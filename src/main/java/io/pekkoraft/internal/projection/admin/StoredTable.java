@@ -38,7 +38,13 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
- * One table of a view as an operator sees it, who has only the types that the store has recorded.
+ * Lets an operator read and delete the rows of one table of a view (a read model that a projection
+ * keeps in the event store). The application's declaration of the view may not be available, so
+ * keys are parsed from text according to the key type that the store has recorded, and rows are
+ * shown as JSON.
+ *
+ * <p>While a view is being rebuilt, it has two builds (sets of offsets and rows). Reads use the
+ * build that is served to readers, and a deletion applies to both builds.
  */
 public final class StoredTable {
   private static final int DELETE_ATTEMPTS = 20;
@@ -50,8 +56,10 @@ public final class StoredTable {
   private final Executor executor;
 
   /**
-   * @param executor for the application's serializers
-   * @throws NoSuchElementException if the view has other tables, and not this one
+   * Creates an accessor for a table of the view that has the given state.
+   *
+   * @param executor the executor on which the application's serializers run
+   * @throws NoSuchElementException if the view has tables, but none with this name
    */
   StoredTable(
       StoredProjection stored,
@@ -77,7 +85,10 @@ public final class StoredTable {
     }
   }
 
-  /** Empty if no release has declared the table in a generation. */
+  /**
+   * Returns the key type of the table in a build, or empty if no release of the application has
+   * declared the table in that build.
+   */
   private Optional<KeyType> keyTypeIn(ProjectionState build) {
     return build.view().flatMap(it -> it.table(table)).map(it -> KeyType.parse(it.keyType()));
   }
@@ -95,7 +106,7 @@ public final class StoredTable {
             .byKey()
             .within(keyType.parseFirst(within).toArray());
     if (!prefix.isEmpty()) {
-      // A number or an instant has no beginning, so a search for one means all of it.
+      // A prefix is meaningful only for text, so a number or an instant must match completely.
       var all = Stream.concat(within.stream(), Stream.of(prefix)).toList();
       var next = keyType.parseFirst(all).get(within.size());
       query = next instanceof String ? query.startingWith(next) : query.equalTo(next);
@@ -148,8 +159,11 @@ public final class StoredTable {
   }
 
   /**
-   * A rebuild may have other types of keys. The row can then be named in only one of the two
-   * generations, and the other is left to a second call.
+   * Deletes the row with the given key from the served build and from the build that a rebuild is
+   * filling. The result is true if the row existed in either build.
+   *
+   * <p>The table may have a different key type in the rebuild. The key may then be valid in only
+   * one of the two builds, and the row in the other build must be deleted with a second call.
    */
   public CompletionStage<Boolean> delete(List<String> key) {
     var deletions = new ArrayList<CompletionStage<Boolean>>();
@@ -180,17 +194,22 @@ public final class StoredTable {
         .thenCompose(
             outcome -> {
               if (outcome.isEmpty()) {
-                return completedStage(attempt > 1); // The reply to an earlier attempt may be lost.
+                // An earlier attempt may have deleted the row, and its response may have been lost.
+                return completedStage(attempt > 1);
               }
               return switch (outcome.get()) {
                 case COMMITTED -> completedStage(true);
-                case INTERRUPTED -> completedStage(false); // Its generation has ended.
+                case INTERRUPTED -> completedStage(false); // The build has been discarded.
                 default -> delete(build, key, attempt + 1);
               };
             });
   }
 
-  /** It names the row's revision, so that a delayed copy of it can't delete a later row. */
+  /**
+   * Returns the commit that deletes a row. The commit is conditional on the row's current revision,
+   * so that a delayed duplicate of the request cannot delete a row that is written later under the
+   * same key.
+   */
   private static Commit deletion(String name, long build, ProjectionRequests.Row row) {
     var transaction =
         new Transaction(

@@ -1,8 +1,11 @@
 /**
- * What operators see of projections and views. {@code ProjectionMonitor} collects the status and
- * the problems of all projections. {@code ProjectionReader} reads skipped events and rows, also on
- * a node that lacks the classes of the application. The public {@code ProjectionAdmin}, the HTTP
- * routes and the metrics use this package, which needs no optional dependency.
+ * Lets operators inspect projections and views (the read models that projections keep in the event
+ * store). {@code ProjectionMonitor} collects the status and the problems of all projections. {@code
+ * ProjectionReader} reads skipped events and rows, even on a node that does not have the
+ * application's classes.
+ *
+ * <p>The public {@code ProjectionAdmin}, the HTTP routes and the metrics use this package. It needs
+ * no optional dependency.
  */
 @NullMarked
 package io.pekkoraft.internal.projection.admin;

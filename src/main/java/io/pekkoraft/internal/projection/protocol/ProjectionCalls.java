@@ -11,9 +11,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The requests that concern the projections of all groups. */
+/**
+ * Reads the projections of the whole event store. Each projection is stored in one of the store's
+ * Raft groups, so these calls query every group and combine the responses.
+ */
 public final class ProjectionCalls {
-  /** What the clients and the server of the store need to know about projections. */
+  /**
+   * The interface through which the clients and the server of the event store use the projection
+   * layer without depending on it. It supplies the wire format of projection requests, and
+   * determines which deleted events must be retained for projections.
+   */
   public static final ProjectionProtocol PROTOCOL =
       new ProjectionProtocol() {
         @Override
@@ -31,9 +38,10 @@ public final class ProjectionCalls {
   private ProjectionCalls() {}
 
   /**
-   * Reads the states of the projections of all groups.
+   * Reads the stored states of the projections in all groups.
    *
-   * @param mayBeStale whether a deposed leader may answer
+   * @param mayBeStale true if a leader may respond without confirming its leadership, so that a
+   *     deposed leader may return outdated states
    */
   public static CompletionStage<List<ProjectionState>> list(
       EventClient client, boolean mayBeStale, Duration timeout) {

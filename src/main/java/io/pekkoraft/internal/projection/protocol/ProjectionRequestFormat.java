@@ -32,7 +32,10 @@ import io.pekkoraft.internal.store.client.RequestFormat.Format;
 
 /** The wire format of the requests for projections and views, and of their results. */
 public final class ProjectionRequestFormat {
-  /** The format of these requests and of those of the store. A test fails if a kind is missing. */
+  /**
+   * The format of the projection requests and of the event store's own requests. A test fails if a
+   * request type is missing from this format.
+   */
   public static final RequestFormat FORMAT =
       RequestFormat.builder()
           .attachment(Transaction.class, RowFormat::writeTransaction, RowFormat::readTransaction)

@@ -16,8 +16,10 @@ import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 
 /**
- * Rows and commits between nodes. Each has hundreds of rows, which the event loops encode and
- * decode.
+ * Encodes and decodes the messages that carry the rows of a view between nodes: scan requests,
+ * pages of rows, and the transactions in commits. These messages have a hand-written binary format
+ * instead of JSON, because a message can contain hundreds of rows and is encoded and decoded on the
+ * transport's event loops.
  */
 final class RowFormat {
   private RowFormat() {}

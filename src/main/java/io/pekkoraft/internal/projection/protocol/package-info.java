@@ -1,6 +1,7 @@
 /**
- * The requests of projections on their way between nodes. {@code ProjectionRequestFormat} adds them
- * to the wire format of the store, and {@code RowFormat} encodes rows without Jackson, because
- * commits and queries are frequent. {@code ProjectionCalls} asks all groups for their projections.
+ * Defines how projection requests are sent between nodes. {@code ProjectionRequestFormat} adds
+ * these requests to the wire format of the event store. {@code RowFormat} encodes the rows of views
+ * without Jackson, because commits and queries are frequent. {@code ProjectionCalls} asks all Raft
+ * groups of the store for their projections.
  */
 package io.pekkoraft.internal.projection.protocol;

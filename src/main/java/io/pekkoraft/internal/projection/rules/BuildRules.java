@@ -24,9 +24,15 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
- * Begins and ends the generations of a projection. Its header names at most two, the served one and
- * a higher one that a rebuild fills. So one put switches the readers, or hides any number of rows.
- * The keys of all other generations are swept afterwards, batch by batch.
+ * Starts, switches and discards the builds of a projection. A <em>build</em> consists of the
+ * offsets and rows of a projection since it was created or since a rebuild started.
+ *
+ * <p>The header record of a projection names at most two builds: the served build, which readers
+ * use, and a build with a higher number that a rebuild is filling. All other keys of the projection
+ * contain their build number. A single write of the header can therefore switch readers to the
+ * rebuilt view, or hide any number of rows when the projection is dropped. The keys of discarded
+ * builds are deleted afterwards by the <em>sweep</em>, which runs in the background, one batch at a
+ * time.
  */
 final class BuildRules {
   private static final BinaryOperator<byte[]> LOWER = BinaryOperator.minBy(Arrays::compareUnsigned);
@@ -37,7 +43,11 @@ final class BuildRules {
   private final Header header;
   private final ReadHandle store;
 
-  /** Its value is the next key to delete, so that no batch passes the keys that are deleted. */
+  /**
+   * The key of the record that marks the projection as needing a sweep. The value of that record is
+   * the next key to delete, so that a batch does not have to scan over the keys that earlier
+   * batches have deleted.
+   */
   private final byte[] sweepMark;
 
   BuildRules(String name, Header header, ReadHandle store) {
@@ -102,7 +112,8 @@ final class BuildRules {
         change.put(key, ProjectionRecords.encodeFeeds(formerSources));
       }
       if (!ended.isEmpty()) {
-        // The deadline of an erasure counts from the first deleted key.
+        // Delete one key of each discarded build immediately, because the deadline for erasing
+        // deleted data from disk is measured from the first deleted key.
         ended.forEach(keys -> change.delete(keys.view()));
         change.put(sweepMark, sweepFrom.orElseThrow());
         change.followWith(MutationBuilder.FollowUp.SWEEP);
@@ -111,7 +122,13 @@ final class BuildRules {
     };
   }
 
-  /** Without them, nothing would tell that the instance for a tag has not started again. */
+  /**
+   * Returns the sources (tags and entity types) of the currently served build if {@code next}
+   * replaces it with a build in which no instance has started reading. Otherwise the list is empty.
+   *
+   * <p>These sources are stored with the new build. Without them, the store could not detect that,
+   * for example, the instance for one of the tags has not started again.
+   */
   private List<Feed> formerSourcesOf(Header next) {
     if (!next.exists() || next.buildNumber() == header.buildNumber()) {
       return List.of();
@@ -125,7 +142,11 @@ final class BuildRules {
     return Stream.concat(Stream.of(header), header.ofRebuild().stream()).map(Header::buildNumber);
   }
 
-  /** Deletes the next keys below the served generation, and between it and that of a rebuild. */
+  /**
+   * Deletes the next batch of keys of discarded builds. These keys sort either below the served
+   * build, or between the served build and the build that a rebuild is filling (or would fill
+   * next).
+   */
   RequestDecision<Swept> sweep() {
     var garbage = new KeysToDelete();
     var visited = new ArrayDeque<byte[]>();

@@ -37,16 +37,29 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Validates and applies the transactions of a projection, by optimistic concurrency control (Kung
- * and Robinson, 1981). A handler runs on its own node without locks. Its commit passes only if the
- * offsets, the rows and the ranges that it has read are unchanged, so the view is as if the
- * handlers had run one after the other, each event once.
+ * Validates and applies the commits of a projection, using optimistic concurrency control (Kung and
+ * Robinson, 1981). A commit stores new offsets and, for a projection with a view, a transaction
+ * that changes rows of the view.
+ *
+ * <p>A handler runs on its own node and holds no locks. Its commit succeeds only if the offsets,
+ * rows and key ranges that it has read are unchanged. For example, if two instances read the same
+ * counter row and both increment it, the second commit fails with {@code CONFLICT}, and that
+ * instance has to read the row again. The view is therefore the same as if the handlers had run one
+ * after the other and had processed each event once.
+ *
+ * <p>This class also applies a <em>backfill</em>, which adds the existing rows to a new secondary
+ * index. In this file, a <em>run</em> is one execution of a projection instance, from its start
+ * until it stops or fails. A <em>release</em> is a version of the application, and each row records
+ * the view version of the release that wrote it.
  */
 final class CommitRules {
-  /** A write of a backfill ends after the row that exceeds it, so it nearly always fits a batch. */
+  /**
+   * The size limit for one write of a backfill, in bytes. The write stops after the row that
+   * exceeds this limit, so it nearly always fits into one batch.
+   */
   private static final int BACKFILL_BYTES = 64 << 10;
 
-  /** What the objects for an index key take on the heap. */
+  /** The estimated heap overhead of the objects that hold one index key, in bytes. */
   private static final int INDEX_KEY_OVERHEAD = 48;
 
   private final ProjectionKeys keys;
@@ -55,29 +68,40 @@ final class CommitRules {
   private final ViewRowReader rows;
 
   /**
-   * Of the rows that the request writes. An earlier commit has an offset at or above its revision,
-   * so this one is higher. It is known before the request gets its own offset, which spares the
-   * writer's thread the encoding of the rows.
+   * The revision of the rows that the request writes, which is the last offset of the store plus
+   * one. The offset of every earlier commit is at least as high as that commit's revision, so this
+   * revision is higher than all earlier revisions.
+   *
+   * <p>The request's own offset is not used as the revision, because it is assigned later, and the
+   * rows would then have to be encoded on the thread of the group's writer actor.
    */
   private final long revision;
 
-  /** Those of the request's rows that exist. */
+  /** The existing rows among those that the request reads or changes, by row key. */
   private final Map<String, Stored> stored = new LinkedHashMap<>();
 
   private final Map<String, Integer> storedBytes = new LinkedHashMap<>();
 
-  /** The highest version among the rows that the request has read or changes. */
+  /** The highest view version among the stored rows that the request has read or changes. */
   private int highestVersion;
 
-  /** Of the index keys that the changed rows had before. */
+  /**
+   * The estimated heap size, in bytes, of the index keys that the changed rows had before this
+   * request.
+   */
   private long formerIndexBytes;
 
   private final ViewChange batch;
 
-  /** The new numbers of the tables that the request changes. */
+  /**
+   * The tables that the request changes, with their updated row counts and sizes, by table name.
+   */
   private final Map<String, Table> tables = new LinkedHashMap<>();
 
-  /** By how many rows the request changes {@link Indexes#failedRows}. */
+  /**
+   * For each index, the amount by which the request changes {@link Indexes#failedRows}, the number
+   * of rows whose index value could not be computed.
+   */
   private final Map<String, Long> failedRows = new LinkedHashMap<>();
 
   private CommitRules(ProjectionKeys keys, ViewState before, ReadHandle store) {
@@ -110,7 +134,8 @@ final class CommitRules {
       offsets.put(key, ProjectionRecords.encode(before.next(offset.run(), offset.value())));
     }
     if (repeated > 0) {
-      // An earlier attempt was committed, and its reply was lost.
+      // If all offsets are already stored, an earlier attempt of this commit succeeded and its
+      // response was lost.
       var outcome = repeated == commit.offsets().size() ? Outcome.COMMITTED : Outcome.OFFSET_MOVED;
       return change -> outcome;
     }
@@ -119,7 +144,8 @@ final class CommitRules {
     if (commit.transaction().isEmpty()) {
       return change -> addIfItFits(offsets, change);
     }
-    // Only a commit with offsets recognizes itself when it is decided again.
+    // After staging a large change, execute the request again only if it has offsets. Without
+    // offsets, the second execution could not detect that the commit has already succeeded.
     var afterCommit = commit.offsets().isEmpty() ? FollowUp.SWEEP : FollowUp.REPEAT_AND_SWEEP;
     return new CommitRules(keys, view.orElse(ViewState.EMPTY), store)
         .decide(commit.transaction().get(), offsets.build(), afterCommit);
@@ -162,13 +188,13 @@ final class CommitRules {
   }
 
   /**
-   * Returns whether all that the transaction has read is unchanged, and loads the rows that it
-   * replaces.
+   * Returns true if everything that the transaction has read is unchanged. Also loads the rows that
+   * the transaction replaces.
    *
-   * <p>The reads of a run include its previous commit, also if a follower has served them ({@link
-   * LocalReadRule}). If nobody else has changed a row since that commit, the rows are as the run
-   * has read them, and a second lookup is needed only to find their index entries, or their
-   * versions.
+   * <p>There is a fast path for a run that was the last to change rows of the view. The reads of a
+   * run reflect its previous commit, even if a follower served them (see {@link LocalReadRule}). If
+   * nobody else has changed a row since that commit, the rows are still as the run read them. They
+   * then have to be looked up again only if their index entries or their versions are needed.
    */
   private boolean validate(Transaction transaction, ViewState view) {
     var run = transaction.reservation().run();
@@ -194,7 +220,11 @@ final class CommitRules {
             || transaction.ranges().stream().allMatch(this::isUnchanged));
   }
 
-  /** Keeps the index keys of a row, unless deleting all such entries would be too large anyway. */
+  /**
+   * Returns the part of a row that is kept in memory in order to replace the row: everything except
+   * its value. The index keys are dropped too once their total size exceeds the limit, because the
+   * commit is then rejected as too large anyway.
+   */
   private Stored toReplace(Stored row) {
     row.indexKeys().forEach(key -> formerIndexBytes += key.size() + INDEX_KEY_OVERHEAD);
     return formerIndexBytes > ViewChange.MAX_BYTES ? Stored.at(row.revision()) : row.withoutValue();
@@ -206,7 +236,10 @@ final class CommitRules {
   }
 
   /**
-   * @param kept what stays in memory of a row. A small request may delete thousands of large ones
+   * Looks up a row and records its size and version, unless the row has already been loaded.
+   *
+   * @param kept selects the part of the row that stays in memory. Whole rows are not always kept,
+   *     because a small request may delete thousands of large rows
    */
   private void load(String key, UnaryOperator<Stored> kept) {
     if (!storedBytes.containsKey(key)) {
@@ -222,8 +255,12 @@ final class CommitRules {
   }
 
   /**
-   * An older release drops the fields that it does not know, also of a row that it only copies or
-   * moves. A rollback has lowered the view's version below that of such rows.
+   * Returns true if the transaction has read or would change a row that was written with a higher
+   * view version. Such a commit is rejected, because an older release drops the fields that it does
+   * not know, even from a row that it only copies or moves.
+   *
+   * <p>After an operator has rolled the view back, the view's recorded version is lower than the
+   * version of such rows, and the older release may overwrite them.
    */
   private boolean hasNewerRow(int version, ViewState view) {
     return view.newest().version() > version && highestVersion > version;
@@ -233,7 +270,10 @@ final class CommitRules {
     return stored.containsKey(key) ? stored.get(key).revision() : 0;
   }
 
-  /** Adds the transaction's changes to the batch, and returns the state after them. */
+  /**
+   * Adds the changes of the transaction to the batch, and returns the state of the view after these
+   * changes.
+   */
   private ViewState write(Transaction transaction) {
     var run = transaction.reservation().run();
     var changes = transaction.changes();
@@ -271,7 +311,9 @@ final class CommitRules {
   }
 
   /**
-   * A put alone leaves the old value in the files. One deleted key makes a replica erase them all.
+   * Deletes the key of a row before the row is overwritten, so that the old value is later erased
+   * from disk. A put alone would leave the old value in the database files. One deleted key per
+   * commit is enough, because it causes a replica to erase all obsolete values.
    */
   private void markForErasure(String key, ViewChange batch) {
     batch.delete(keys.row(key));
@@ -284,9 +326,14 @@ final class CommitRules {
         : new CommitRules(keys, view, store).backfill(backfill);
   }
 
-  /** A row keeps its revision, so the backfill makes no handler run again. */
+  /**
+   * Replaces the index entries of the rows in a backfill request, except for rows that have changed
+   * since the request was created. Each row keeps its revision, so the backfill causes no conflict
+   * that would make a handler run again.
+   */
   private RequestDecision<Boolean> backfill(Backfill request) {
-    // The next row may have been deleted since the request was made.
+    // Continue at the first row that still exists, because the next row may have been deleted since
+    // the request was created.
     var next = request.next().map(it -> rows.firstFrom(it, key -> false));
     for (var row : request.rows()) {
       load(row.key(), UnaryOperator.identity());
@@ -310,8 +357,10 @@ final class CommitRules {
   }
 
   /**
-   * A backfill computes the keys of all indexes. If it fails on a row, for example because the row
-   * is unreadable, the indexes that are already in use keep the row's stored keys.
+   * Returns the index keys to store for a backfilled row. A backfill computes the keys of all
+   * indexes, not only those of the new index. If that computation has failed for an index that is
+   * already complete, for example because the row cannot be deserialized, the row keeps its stored
+   * keys for that index, so that the index stays usable.
    */
   private List<Bytes> sparingCompleteIndexes(List<Bytes> computed, Stored row) {
     var indexKeys = new ArrayList<Bytes>();
@@ -323,7 +372,10 @@ final class CommitRules {
     return indexKeys;
   }
 
-  /** Writes or deletes a row with its index entries. */
+  /**
+   * Writes a row, or deletes it if {@code row} is empty, and updates its index entries and the
+   * totals of its table.
+   */
   private void replace(String key, Optional<Stored> row) {
     var old = Optional.ofNullable(stored.get(key));
     var oldIndexKeys = old.map(Stored::indexKeys).orElse(List.of());

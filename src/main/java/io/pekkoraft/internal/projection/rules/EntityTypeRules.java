@@ -10,26 +10,34 @@ import io.pekkoraft.internal.store.SequenceConflict;
 import java.util.List;
 
 /**
- * Rejects the changes to the entity types of a source that would lose events, or deliver them out
- * of order.
+ * Rejects changes to the entity types that a projection instance reads, if the change would lose
+ * events or deliver them out of order. {@link InstanceRules} applies these checks when an instance
+ * registers its sources or claims slices.
  *
- * <p>An instance has one offset for all its entity types. Say that it has read customers and
- * orders, and a release reads only customers. That release would move the offset past orders that
- * nobody has processed. This also happens without anybody's intent, when an instance moves to an
- * old node during the deployment that adds the orders. So types that were read together stay
- * together until a rebuild.
+ * <p>An instance has a single offset for all its entity types. Suppose that it has been reading
+ * customers and orders, and that a new release of the application reads only customers. That
+ * release would move the offset past orders that have not been processed. The same can happen
+ * unintentionally during the deployment that adds the orders, if the instance moves to a node that
+ * still runs the old release. Therefore entity types that have been read together must be read
+ * together until the projection is rebuilt.
  *
- * @param state of one generation, with all instances
- * @param key of the instance that claims the sources
+ * @param state the state of one build (the projection's offsets and rows since its creation or a
+ *     rebuild), with all instances
+ * @param key the key of the instance that wants to read the sources
+ * @param sources the queries that the instance wants to read, such as slice ranges of entity types
  */
 record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   /**
-   * @throws SequenceConflict if the instance would continue slices with fewer types than they were
-   *     read with, or would take them from another instance and add a type at the same time
+   * Checks that the instance reads its slices with the same entity types as before.
+   *
+   * @throws SequenceConflict if the instance would continue reading slices with fewer entity types
+   *     than they have been read with, or if it would take slices over from another instance and
+   *     add an entity type at the same time
    */
   void requireSameTypes() {
     for (var instance : state.instances()) {
-      // An offset of the application's own type may hold a position for each entity type.
+      // Skip instances whose offset has an application-defined type, because such an offset may
+      // hold a separate position for each entity type.
       if (SourcePositions.numberOf(state.offsetOf(instance.key())).isPresent()) {
         var read = feedsOf(instance);
         for (var feed : read) {
@@ -41,7 +49,11 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
     }
   }
 
-  /** An instance that is waiting for its slices has recorded their types too. */
+  /**
+   * Returns the slice ranges, per entity type, that an instance reads. For the instance that is
+   * being checked, all recorded ranges are included, even those that it is still waiting to take
+   * over from another instance.
+   */
   private List<Feed> feedsOf(Instance instance) {
     return instance.key().equals(key)
         ? instance.sources().stream().filter(Feed::isBySlices).toList()
@@ -49,7 +61,13 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   }
 
   /**
-   * @param common slices of one type that both the owner and the claiming instance read
+   * Checks the new sources in one range of slices that an instance has been reading.
+   *
+   * @param owner the instance that has been reading the slices, which may be the instance that is
+   *     being checked
+   * @param read the slice ranges that {@code owner} reads
+   * @param common the slices of one entity type that are both in {@code read} and in the new
+   *     sources
    */
   private void check(Instance owner, List<Feed> read, Feed common) {
     if (!Feed.without(inSlicesOf(common, read), sources).isEmpty()) {
@@ -79,10 +97,13 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
   }
 
   /**
-   * Before an instance adds a type, it checks that the type has no events before its offset.
+   * Checks that an instance that adds an entity type has not advanced since it verified that the
+   * type has no events before the instance's offset. Otherwise the instance could miss events of
+   * the added type.
    *
-   * @param checkedTo the offset of the instance at that check
-   * @throws SequenceConflict if another run of the instance has moved the offset since
+   * @param checkedTo the offset that the instance had at the time of that verification
+   * @throws SequenceConflict if another run of the instance, such as a run on a node with the
+   *     previous release, has advanced the offset since then
    */
   void requireAddedTypesChecked(long checkedTo) {
     if (SliceHandover.addsType(state, key, sources)
@@ -93,7 +114,10 @@ record EntityTypeRules(ProjectionState state, String key, List<Feed> sources) {
     }
   }
 
-  /** The parts of some feeds by slices that lie within the slices of {@code range}. */
+  /**
+   * Returns the parts of the slice-based {@code feeds} that fall within the slices of {@code
+   * range}, whatever their entity type.
+   */
   private static List<Feed> inSlicesOf(Feed range, List<Feed> feeds) {
     return feeds.stream()
         .filter(Feed::isBySlices)

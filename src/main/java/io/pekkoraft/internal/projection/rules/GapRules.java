@@ -11,8 +11,13 @@ import java.util.function.BiFunction;
 import org.apache.pekko.Done;
 
 /**
- * Records that a generation has missed deleted events, that an operator has accepted that, and
- * which removed entities it ignores.
+ * Handles the requests that update the {@link ProjectionGap} of a build (the offsets and rows of a
+ * projection since its creation or a rebuild). A build has a <em>gap</em> if deleted events were
+ * removed from the store before the build had processed them.
+ *
+ * <p>The requests record that a build has missed events, that the application or an operator
+ * accepts missing events, and up to which offset the build ignores entities that were deleted as a
+ * whole (see {@link SourceStarts}).
  */
 record GapRules(StoredBuild build) {
   RequestDecision<Done> recordGap(RecordGap request) {
@@ -43,7 +48,11 @@ record GapRules(StoredBuild build) {
   }
 
   /**
-   * @param next gets the stored gap, and the offset of this write
+   * Updates the gap record of a build. The decision does nothing unless the build is currently
+   * served, is being filled by a rebuild, or is the build that the next rebuild will start.
+   *
+   * @param number the build number
+   * @param next computes the new record from the stored record and the offset of this write
    */
   private RequestDecision<Done> changeGap(
       long number, BiFunction<ProjectionGap, Long, ProjectionGap> next) {

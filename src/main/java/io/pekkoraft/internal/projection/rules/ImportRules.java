@@ -5,7 +5,11 @@ import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjectio
 import io.pekkoraft.internal.store.schema.RequestDecision;
 import org.apache.pekko.Done;
 
-/** Stores the state of a projection from an export, unless the projection already exists. */
+/**
+ * Stores the state of a projection that is imported from an export file, including its instances
+ * and offsets. The request does nothing if the projection already exists. The rows of a view are
+ * imported afterwards, by separate commits.
+ */
 record ImportRules(StoredBuild build) {
   RequestDecision<Done> importProjection(ImportProjection request) {
     var state = request.state();

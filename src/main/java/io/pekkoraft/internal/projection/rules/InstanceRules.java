@@ -16,19 +16,31 @@ import java.util.List;
 import org.apache.pekko.Done;
 
 /**
- * Decides which instance of a projection reads what, in one generation.
+ * Decides which instance of a projection reads which tags and slices. An instance is the part of a
+ * projection that has one {@code ProjectionId}, and its <em>sources</em> are the queries that it
+ * reads.
  *
- * @param state with all instances
+ * <p>If two instances read the same events, or if an instance continued from its offset with a
+ * different query, events could be processed twice or not at all. These rules reject such
+ * registrations. When the number of instances changes, {@link SliceHandover} moves slices between
+ * the instances, and these rules store the result.
+ *
+ * @param state the state of one build (the projection's offsets and rows since its creation or a
+ *     rebuild), with all instances
  */
 record InstanceRules(ProjectionKeys keys, ProjectionState state) {
-  /** Records an instance with its sources, and gives it those of their slices that are free. */
+  /**
+   * Records an instance with its sources, and assigns to it the slices of these sources that are
+   * available.
+   */
   RequestDecision<Done> register(Register request) {
     var before = state.instanceOrNew(request.key());
     if (request.sources().isEmpty()) {
       return change -> store(state.with(before.withGivenUp(false)), change);
     }
     requireSameNamespace(request, before);
-    // A source may open further queries later, and must not give those up.
+    // Keep the recorded sources if the request lists only some of them. The application's source
+    // may open its other queries later, and the instance must not release those in the meantime.
     var isKnown = before.sources().containsAll(request.sources());
     if (!isKnown) {
       state.instances().forEach(other -> requireNoOverlap(request, other));
@@ -39,7 +51,10 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     return claim(request.key(), isKnown ? before.sources() : request.sources());
   }
 
-  /** Repeats the claim of an instance to its recorded sources. */
+  /**
+   * Tries again to acquire the slices of an instance's recorded sources. An instance repeats this
+   * request while other instances still own some of these slices.
+   */
   RequestDecision<Done> claim(String key) {
     var instance = state.instance(key);
     if (instance.isEmpty()) {
@@ -68,7 +83,11 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     };
   }
 
-  /** Extends the commit with which an operator sets an offset. */
+  /**
+   * Extends the decision for a commit in which an operator sets offsets, so that the commit also
+   * adjusts the positions that are recorded for the instance's slices: see {@link
+   * SliceHandover#offsetSet}.
+   */
   RequestDecision<Outcome> settingOffsets(Commit commit, RequestDecision<Outcome> decision) {
     return change -> {
       var outcome = decision.applyTo(change);
@@ -83,8 +102,9 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
   }
 
   /**
-   * Two tenants under one id would share their rows, and each would skip events by the other's
-   * offset.
+   * Rejects an instance that switches to the events of another namespace (tenant). Two tenants with
+   * the same {@code ProjectionId} would share their rows and their offset, so each tenant would
+   * skip events when the other advances the offset.
    */
   private void requireSameNamespace(Register request, Instance before) {
     var known = before.sources().stream().map(feed -> Namespace.of(feed.name())).toList();
@@ -97,7 +117,11 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     }
   }
 
-  /** Only slices of one entity type can move between instances. */
+  /**
+   * Rejects the request if its sources overlap with those of a recorded instance in a way that
+   * would repeat or miss events. Different slice ranges of one entity type may overlap, because
+   * slices are the only part of a source that can be handed over between instances.
+   */
   private void requireNoOverlap(Register request, Instance other) {
     var isSameKey = other.key().equals(request.key());
     var hasView = request.indexes().isPresent();
@@ -119,7 +143,11 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
     }
   }
 
-  /** Another number of instances gives other ranges, so these two may well have different jobs. */
+  /**
+   * Returns the error for two instances with exactly the same slice range. This case is not treated
+   * as a handover, because changing the number of instances produces different ranges. The two
+   * instances may well be meant to do different work.
+   */
   private SequenceConflict sameSlices(Register request, Instance other) {
     return refusal(
         request,
@@ -155,7 +183,7 @@ record InstanceRules(ProjectionKeys keys, ProjectionState state) {
         "Instance " + request.key() + " of projection " + state.name() + " " + reason);
   }
 
-  /** Writes the instances and offsets that differ. */
+  /** Writes the instances and offsets in {@code next} that differ from the stored state. */
   private Done store(ProjectionState next, MutationBuilder change) {
     for (var instance : next.instances()) {
       if (!state.instances().contains(instance)) {

@@ -9,15 +9,19 @@ import java.util.Optional;
 import org.apache.pekko.Done;
 
 /**
- * Keeps requests from seeing a large change of a view half applied. Such a change is committed at
- * once, but its rows are written in several batches: see {@link ViewChange}.
+ * Prevents requests from seeing a partially applied large change of a view. A <em>large change</em>
+ * is a commit that does not fit into one Raft command. It is committed atomically, but its rows are
+ * then written in several batches: see {@link ViewChange}. Until the last batch has been written,
+ * reads of the view wait, and writes to the projection first complete the change.
  */
 final class LargeChangeRules {
   private LargeChangeRules() {}
 
   /**
-   * Applies the next batch of an unfinished change, in whichever generation of the projection. That
-   * precedes any other write of the projection.
+   * Returns the decision that applies the next batch of an unfinished large change, or empty if
+   * there is no such change. Both the served build (the offsets and rows that readers use) and the
+   * build that a rebuild is filling are checked. This decision takes precedence over any other
+   * write to the projection.
    */
   static Optional<RequestDecision<?>> finish(StoredBuild build) {
     return build.served().live().stream()
@@ -29,8 +33,12 @@ final class LargeChangeRules {
   }
 
   /**
-   * Rows are half changed while a large change is applied. The state is as before that change,
-   * which suits all but an instance that is about to continue from its offset.
+   * Returns true if a read must wait until a large change has been applied completely.
+   *
+   * <p>Reads of rows wait, because only some of the rows have been changed. The projection's state
+   * still shows the offsets from before the change, which is acceptable for most readers of that
+   * state. The exception is a linearizable read for one instance, because that instance may be
+   * about to resume from the offset.
    */
   static boolean mustWait(Read<?> read, StoredBuild build) {
     if (read instanceof ReadProjection state) {
@@ -41,13 +49,20 @@ final class LargeChangeRules {
     return isUnfinishedIn(build);
   }
 
-  /** The decision for a read that {@link #mustWait}. */
+  /**
+   * The decision for a read that {@link #mustWait}. It makes the group's writer execute the read
+   * again after the projection's sweep, the background task that applies the rest of the large
+   * change.
+   */
   static Done waitForSweep(MutationBuilder change) {
     change.followWith(MutationBuilder.FollowUp.WAIT);
     return Done.done();
   }
 
-  /** The data with the unfinished change of the served generation, if that has one. */
+  /**
+   * Returns a handle that shows the data as if the unfinished large change of the served build had
+   * been applied completely. Returns {@code store} itself if there is no such change.
+   */
   static ReadHandle withWholeChanges(String name, ReadHandle store) {
     var served = StoredBuild.served(name, store);
     return isUnfinishedIn(served)

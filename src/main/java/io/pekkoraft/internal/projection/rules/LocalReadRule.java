@@ -6,32 +6,37 @@ import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.util.Optional;
 
 /**
- * Decides whether a replica that may be behind its leader can serve the rows for a handler.
+ * Decides whether a replica that may be behind its leader can serve the rows that the handler of a
+ * view reads.
  *
- * <p>The leader validates the reads of each commit, so outdated rows normally cost only a conflict.
- * But {@link CommitRules} has two assumptions, which this rule checks in the same snapshot of the
- * replica from which the rows are read:
+ * <p>The leader validates the reads of each commit, so outdated rows normally cause only a conflict
+ * and a retry. However, {@link CommitRules} relies on two assumptions. This rule checks both in the
+ * same snapshot of the replica from which the rows are read:
  *
  * <ul>
- *   <li>A run sees its own earlier commits. If a run has set a counter to 7, and nobody else has
- *       changed a row since, the leader does not check the run's reads. With a replica that still
- *       has 6, the run would write 7 again, and one event would be lost.
- *   <li>A range is read between two commits. It is validated only by its number of rows and its
- *       newest revision, and these may be the same in the middle of a large change as after it.
+ *   <li>A run (one execution of a projection instance, from its start until it stops or fails) sees
+ *       its own earlier commits. If a run has set a counter to 7, and nobody else has changed a row
+ *       since, the leader does not validate the run's reads. If the replica still had 6, the run
+ *       would write 7 again, and one event would be lost.
+ *   <li>A key range is read between two commits, and not while a commit is being applied in several
+ *       batches (see {@link ViewChange}). A range is validated only by its number of rows and its
+ *       highest revision, and these may be the same in the middle of such a commit as after it.
  * </ul>
  *
- * <p>The stored offset shows whether the replica has the run's last commit. An offset that carries
- * the number of the run also proves that the replica has the start of the run and its generation.
- * The revision alone would not: another generation counts its revisions from 1 again.
+ * <p>The stored offset shows whether the replica has applied the run's last commit. If that offset
+ * carries the number of the run, the replica has also applied the start of the run and of its build
+ * (the set of offsets and rows that the run writes). The revision of the offset alone would not
+ * prove this, because each build counts its revisions from 1 again.
  */
 public final class LocalReadRule {
   private LocalReadRule() {}
 
   /**
-   * Answers a read from a replica's data.
+   * Answers a read from the data of a replica, if the replica meets both conditions in the class
+   * comment.
    *
    * @param lastCommit any of the offsets that the run has stored with its latest transaction
-   * @return empty if the leader must answer the read
+   * @return the result of the read, or empty if the leader must answer the read instead
    */
   public static <R> Optional<R> answer(Read<R> read, StoredOffset lastCommit, ReadHandle replica) {
     var build = new StoredBuild(read.name(), read.inBuild(), replica);

@@ -6,7 +6,11 @@ import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
 import io.pekkoraft.internal.store.schema.RequestDecision;
 
-/** Pauses and resumes a projection, or one of its instances in all live generations. */
+/**
+ * Pauses and resumes a whole projection or one of its instances. During a rebuild, pausing an
+ * instance affects both the served build (the offsets and rows that readers use) and the build that
+ * the rebuild is filling.
+ */
 record PauseRules(StoredBuild build) {
   RequestDecision<Boolean> setPaused(SetPaused request) {
     var state = build.state(request.key());

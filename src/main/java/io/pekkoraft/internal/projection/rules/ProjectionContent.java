@@ -17,11 +17,15 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Visits the states, rows and skipped events of the projections that one group stores, for an
- * export. {@link GroupContent} does the same for the entities.
+ * Reads the states, view rows and skipped events of the projections that one Raft group of the
+ * event store holds, in order to export them. {@link GroupContent} does the same for the entities.
  */
 public record ProjectionContent(ReadHandle handle) {
-  /** Includes those that were paused or given an offset before their start, and lack a header. */
+  /**
+   * Returns the states of all projections in the group. The list includes projections that were
+   * paused or given an offset before their first start, although these may not have a header record
+   * yet.
+   */
   public List<ProjectionState> projections() {
     var headers = new TreeSet<byte[]>(Arrays::compareUnsigned);
     scan(ProjectionKeys.HEADERS, (key, value) -> headers.add(key));
@@ -42,7 +46,11 @@ public record ProjectionContent(ReadHandle handle) {
         .toList();
   }
 
-  /** A large change of a view may be committed, and not yet applied. */
+  /**
+   * Returns the content in which all committed changes of the projection's view are visible. This
+   * is needed because a commit that is too large for one Raft command may have been committed, but
+   * not yet applied to the rows.
+   */
   private ProjectionContent whole(String projection) {
     return new ProjectionContent(LargeChangeRules.withWholeChanges(projection, handle));
   }

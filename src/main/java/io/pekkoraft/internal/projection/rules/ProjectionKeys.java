@@ -12,28 +12,36 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The keys of one generation of a projection. All have one slice, so they lie in one group, and
- * restores, backups and the scrub treat them like those of an entity.
+ * The storage keys of one build of a projection. A <em>build</em> consists of the offsets and rows
+ * of a projection since it was created or since a rebuild started.
+ *
+ * <p>All keys of a projection have the same slice, so they are stored in one Raft group. Restores,
+ * backups and the scrub (the background verification of stored data) treat them like the keys of an
+ * entity. The header record, which names the current builds, has the key {@code j slice name}. The
+ * other keys have this layout:
  *
  * <pre>
- * w slice name generation v                the numbers of the view
- *                         e                its rejected instances
- *                         f                the sources of the generation before it
- *                         g                its gap
- *                         n key            an instance
- *                         o key            its offset
- *                         p key            the offset of a partition
- *                         r key            a row: see {@link RowKeys}
- *                         s                the summary of its skips
- *                         t reference      a skip
- *                         x index-key key  an index entry, whose value is the row's key
+ * w slice name build v                the state of the view (tables, indexes, sizes)
+ *                    e                the instances that were rejected at their start
+ *                    f                the sources that the previous build read
+ *                    g                the record of missed events (the gap)
+ *                    n key            an instance
+ *                    o key            the offset of an instance
+ *                    p key            the offset of a partition
+ *                    r key            a row: see {@link RowKeys}
+ *                    s                the summary of the skipped events
+ *                    t reference      a skipped event
+ *                    x index-key key  an index entry, whose value is the row's key
  * </pre>
  */
 final class ProjectionKeys {
   static final byte[] HEADERS = {'j'};
   static final byte[] CONTENT = {'w'};
 
-  /** All keys of this generation begin with it, and those of earlier ones are lower. */
+  /**
+   * The prefix of all keys of this build. The keys of the projection's earlier builds sort before
+   * it.
+   */
   final byte[] prefix;
 
   ProjectionKeys(String name, long buildNumber) {
@@ -51,7 +59,10 @@ final class ProjectionKeys {
     return Keys.begin('j', sliceOf(name), bytes.length).put(bytes).array();
   }
 
-  /** The name in any key but a header. */
+  /**
+   * Extracts the name of the projection from any of its keys, except for the key of the header
+   * record.
+   */
   static String nameOf(byte[] key) {
     var lengthAt = 1 + Short.BYTES;
     var length = ByteBuffer.wrap(key).getShort(lengthAt);
@@ -112,7 +123,10 @@ final class ProjectionKeys {
     return key(isInIndex ? 'x' : 'r', position, "");
   }
 
-  /** The inverse of {@link #at}. */
+  /**
+   * Returns the position within the rows or the index entries that a key represents. This is the
+   * inverse of {@link #at}.
+   */
   byte[] positionOf(byte[] key) {
     return Arrays.copyOfRange(key, prefix.length + 1, key.length);
   }

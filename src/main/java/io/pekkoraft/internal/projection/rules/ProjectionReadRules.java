@@ -21,7 +21,11 @@ import io.pekkoraft.internal.store.SequenceConflict;
 import java.util.List;
 import java.util.Optional;
 
-/** Answers the reads of a projection's state, skipped events and rows. */
+/**
+ * Answers the read requests for a projection's state, its skipped events and the rows of its view.
+ * The data comes from the given build, which is one set of the projection's offsets and rows: see
+ * {@link StoredBuild}.
+ */
 record ProjectionReadRules(StoredBuild build) implements ProjectionRequestHandler.OfRead {
   @Override
   public ProjectionState readProjection(ReadProjection request) {

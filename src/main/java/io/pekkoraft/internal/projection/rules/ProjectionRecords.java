@@ -24,7 +24,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The values of a projection's keys. This is part of the format on disk. */
+/**
+ * Encodes and decodes the values that are stored under the {@link ProjectionKeys} of a projection.
+ * These encodings are part of the on-disk format.
+ */
 final class ProjectionRecords {
   private ProjectionRecords() {}
 
@@ -139,7 +142,10 @@ final class ProjectionRecords {
     return new RecordInput(value).list(ProjectionRecords::feed);
   }
 
-  /** The rejections are stored apart. */
+  /**
+   * Encodes the record of a projection's missed events, without its rejected instances. The
+   * rejections are stored under a separate key: see {@link #encodeRejections}.
+   */
   static byte[] encode(ProjectionGap gap) {
     return new RecordOutput()
         .number(gap.acceptedTo())

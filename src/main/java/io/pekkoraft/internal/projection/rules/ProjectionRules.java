@@ -34,11 +34,17 @@ import java.util.Optional;
 import org.apache.pekko.Done;
 
 /**
- * The entry point for the requests of projections. It selects the generation that a request names,
- * and passes the request to the rules of its topic.
+ * The entry point through which the writer of an event group (the actor that validates requests on
+ * the group's leader) handles projection requests.
+ *
+ * <p>This class selects the build that a request names, and passes the request to the rules class
+ * that is responsible for it. A <em>build</em> consists of the offsets and rows of a projection
+ * since it was created or since a rebuild started. If a commit that was too large for one Raft
+ * command has not been applied completely, that commit is finished before any other write: see
+ * {@link LargeChangeRules}.
  */
 public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<RequestDecision<?>> {
-  /** These rules in the form in which the writers of the store call them. */
+  /** The interface through which the writers of the event store call these rules. */
   public static final ProjectionDecider DECIDER = new Decider();
 
   private final StoredBuild build;
@@ -60,7 +66,10 @@ public final class ProjectionRules implements ProjectionRequestHandler.OfWrite<R
         : result(read.answerBy(new ProjectionReadRules(build)));
   }
 
-  /** Continues a large change, or else removes keys of the generations that have ended. */
+  /**
+   * Performs one step of a projection's background work. The step applies the next batch of an
+   * unfinished large commit if there is one, and otherwise deletes keys of discarded builds.
+   */
   private static RequestDecision<?> sweep(String name, ReadHandle store) {
     var served = StoredBuild.served(name, store);
     return LargeChangeRules.finish(served)

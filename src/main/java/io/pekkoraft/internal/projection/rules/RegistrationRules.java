@@ -16,13 +16,21 @@ import java.util.Optional;
 import org.apache.pekko.Done;
 
 /**
- * Decides whether an instance may start, and records the tables, indexes and version that its
- * release declares for the view. {@link InstanceRules} decides which events the instance reads.
+ * Handles the registration with which a projection instance starts. It decides whether the instance
+ * may start, and records the tables, indexes and version that the instance's <em>release</em> (the
+ * deployed version of the application) declares for the view. {@link InstanceRules} decides which
+ * events the instance reads.
+ *
+ * <p>During a rolling update, different releases write to the same view. A release is rejected if
+ * it would damage the view, for example because it declares a different key type for an existing
+ * table. This class also handles an operator's rollback, which allows an older release to overwrite
+ * the rows of a newer release.
  */
 record RegistrationRules(StoredBuild build) {
   RequestDecision<Registration> register(Register request) {
     if (!build.is(request.buildNumber())) {
-      return change -> new Registration(0, change.room()); // Its first commit is refused.
+      // The build has been discarded, so the instance's first commit will be rejected.
+      return change -> new Registration(0, change.room());
     }
     if (build.header().origin() == Origin.OUTDATED) {
       throw new SequenceConflict(
@@ -56,13 +64,19 @@ record RegistrationRules(StoredBuild build) {
 
   private static ViewState withIndexes(ViewState view, List<String> ids, long offset) {
     if (ids.stream().anyMatch(view.indexes()::hasFailed)) {
-      return view.refilling(ids, offset); // The instance may have a corrected function.
+      // Fill the failed index again, because this release may have corrected the index function.
+      return view.refilling(ids, offset);
     }
-    // An index that the instance lacks stays complete until the instance writes a row.
+    // Keep the declared indexes if all indexes of this instance are complete. An index that the
+    // instance does not declare stays complete until the instance writes a row.
     return view.indexes().complete().containsAll(ids) ? view : view.declaring(ids, offset);
   }
 
-  /** Refuses other keys for a table, because neither release could read those of the other. */
+  /**
+   * Returns the state of the view with the tables of the request added. Rejects the request if it
+   * declares a different key type for an existing table, because neither release could read the
+   * keys of the other.
+   */
   private ViewState withTablesOf(Register request, ProjectionState state) {
     var next = state.view().orElse(ViewState.EMPTY);
     var hasBegun =
@@ -88,7 +102,15 @@ record RegistrationRules(StoredBuild build) {
     return next;
   }
 
-  /** Refuses a release that the versions of the rows could not keep from doing harm. */
+  /**
+   * Returns the release to record as the newest release of the view, given the release of the
+   * registering instance.
+   *
+   * <p>Each row records the view version that wrote it, which prevents an older release from
+   * overwriting newer rows. This method rejects the two cases that this check cannot protect
+   * against: a release that has different fields or tables under the same version, and a release
+   * that would fill a rebuild with a lower version than the rows that are currently served.
+   */
   private Release newestWith(Release own) {
     var newest = newestIn(build);
     if (own.equals(Release.NONE)) {
@@ -139,7 +161,8 @@ record RegistrationRules(StoredBuild build) {
 
   private void requireExactView(Register request, ProjectionState state) {
     var hasView = request.indexes().isPresent();
-    // Only an instance with a view takes part in the rebuild of one.
+    // Tell the operator to finish the rebuild manually if the instance has no view, because only
+    // instances with a view take part in the rebuild of a view.
     var remedy =
         " Give the projection another name, or run `pekko-raft ctl rebuild "
             + build.name()

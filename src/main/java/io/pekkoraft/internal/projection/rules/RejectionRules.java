@@ -14,12 +14,19 @@ import java.util.function.Predicate;
 import org.apache.pekko.Done;
 
 /**
- * Keeps readers from a view that has rejected instances. If one of four instances can't begin
- * because its events were deleted, the other three still fill their rows. Without these rules, a
- * query would return three quarters of its result, and no error.
+ * Prevents readers from querying a view while one of its projection instances is <em>rejected</em>,
+ * that is, could not start because events of its source had been deleted.
+ *
+ * <p>If one of four instances is rejected, the other three still write their rows. Without these
+ * rules, a query would return three quarters of its result and no error. The rejection is therefore
+ * stored, and reads fail until it is removed, for example because the instance has started after
+ * all.
  */
 record RejectionRules(StoredBuild build) {
-  /** The request may arrive late, when the instance or its successor has begun after all. */
+  /**
+   * Stores a rejection. The request may arrive late, so it is ignored if the instance, or another
+   * instance that reads the same events, has started in the meantime.
+   */
   RequestDecision<Done> record(RecordRejection request) {
     var rejection = request.rejection();
     var hasBegun =
@@ -33,14 +40,19 @@ record RejectionRules(StoredBuild build) {
     return store(next);
   }
 
-  /** Lifts the rejections that end when an instance records these sources. */
+  /** Removes the rejections that no longer apply when an instance registers the given sources. */
   RequestDecision<Done> begin(String instance, List<Feed> sources) {
     return lift(it -> isLifted(it, instance, sources));
   }
 
   /**
-   * After a change of the number of instances, the sources may cover only some of the rejected
-   * slices. If the instance for the others is rejected too, it stores that itself.
+   * Returns true if a rejection no longer applies because the given instance has registered these
+   * sources. That is the case for the rejected instance itself, and for an instance whose sources
+   * overlap with the rejected source.
+   *
+   * <p>After the number of instances has changed, the sources may cover only some of the rejected
+   * slices. If the instance for the remaining slices is rejected too, that instance stores its own
+   * rejection.
    */
   private static boolean isLifted(Rejection rejection, String instance, List<Feed> sources) {
     return sources.stream()
@@ -48,8 +60,9 @@ record RejectionRules(StoredBuild build) {
   }
 
   /**
-   * Extends the retirement of an instance. The view then does without the instance's tag or entity
-   * type. If other instances read other slices of that type, the rejection stays.
+   * Extends the decision that retires an instance, so that it also removes the rejection of that
+   * instance. The view is then served without the instance's tag or entity type. If other instances
+   * read other slices of that entity type, the rejection remains.
    */
   RequestDecision<Boolean> retiring(String instance, RequestDecision<Boolean> retirement) {
     var read = SourcePositions.sourcesOf(build.state(Optional.empty()));
@@ -82,10 +95,11 @@ record RejectionRules(StoredBuild build) {
   }
 
   /**
-   * Fails a reader's request if the view has a rejected instance.
+   * Fails the request of a view's reader if the view has a rejected instance.
    *
-   * @param inBuild of the request. Handlers and the deletion of a row name their generation, and
-   *     are not affected
+   * @param inBuild the number of the build (set of offsets and rows) that the request names.
+   *     Readers pass {@code ProjectionRequests.SERVED}. Handlers and an operator's deletion of a
+   *     row name a specific build, and are not affected
    */
   void requireNoneForReader(long inBuild) {
     var rejections =

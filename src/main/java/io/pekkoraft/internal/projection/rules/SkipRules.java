@@ -11,7 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Keeps the list of the envelopes that one generation of a projection has skipped. */
+/**
+ * Maintains the list of envelopes that a projection has skipped in one build, that is, since the
+ * projection was created or a rebuild started. It also stores the orders with which an operator
+ * allows an instance to skip a failing envelope. The size of the list is limited, and further skips
+ * are only counted.
+ */
 record SkipRules(ProjectionKeys keys, ReadHandle store) {
   SkipSummary summary() {
     return store.get(keys.skips()).map(ProjectionRecords::skips).orElse(SkipSummary.NONE);
@@ -24,7 +29,10 @@ record SkipRules(ProjectionKeys keys, ReadHandle store) {
     return all;
   }
 
-  /** Adds the skips of a commit to the batch that has its offsets. */
+  /**
+   * Adds the skips of a commit to the batch that contains the commit's offsets, so that both are
+   * stored atomically.
+   */
   void add(List<SkipRecord> skips, boolean hasView, Mutations.Builder batch) {
     if (skips.isEmpty()) {
       return;
@@ -40,7 +48,7 @@ record SkipRules(ProjectionKeys keys, ReadHandle store) {
       var key = keys.skip(skip);
       var value = ProjectionRecords.encode(skip);
       if (store.get(key).isPresent()) {
-        continue; // An at-least-once handler has got the envelope again.
+        continue; // Already listed: an at-least-once handler has received the envelope again.
       } else if (summary.hasRoomFor(value.length)) {
         batch.put(key, value);
         summary = summary.plusListed(value.length);

@@ -17,8 +17,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one generation of a projection from the store, for the rules that decide a request. An
- * object serves one request, and must not be used after the store has changed.
+ * Reads one build of a projection from the data of an event group, for the rules that decide a
+ * request.
+ *
+ * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
+ * since a rebuild started. Readers use the <em>served</em> build. While a view is being rebuilt, a
+ * second build is filled next to the served build.
+ *
+ * <p>An object serves one request. It caches what it has read, so it must not be used after the
+ * store has changed.
  */
 final class StoredBuild {
   private final String name;
@@ -27,10 +34,13 @@ final class StoredBuild {
   private final Header header;
   private final ProjectionKeys keys;
 
-  /** Null until it is read. */
+  /** The cached result of {@link #view()}, or null until that method is first called. */
   private @Nullable Optional<ViewState> view;
 
-  /** Selects the given generation if a rebuild is filling it, and otherwise the served one. */
+  /**
+   * Selects the build with the given number if a rebuild is filling it, and otherwise the served
+   * build.
+   */
   StoredBuild(String name, long buildNumber, ReadHandle store) {
     this.name = name;
     this.store = store;
@@ -41,7 +51,7 @@ final class StoredBuild {
     this.keys = new ProjectionKeys(name, header.buildNumber());
   }
 
-  /** The generation that readers see. */
+  /** Returns the served build, which is the build that readers see. */
   static StoredBuild served(String name, ReadHandle store) {
     return new StoredBuild(name, ProjectionRequests.SERVED, store);
   }
@@ -53,14 +63,20 @@ final class StoredBuild {
         .toList();
   }
 
-  /** The names of the projections that have a sweep mark. */
+  /**
+   * Returns the names of the projections that are marked for a sweep, the background task that
+   * deletes the keys of discarded builds and finishes applying large commits.
+   */
   static List<String> listUnswept(ReadHandle store) {
     return names(store).stream()
         .filter(it -> store.get(new Keys(ProjectionIds.idOf(it)).sweepMark()).isPresent())
         .toList();
   }
 
-  /** A dropped projection keeps its header, so it is included. */
+  /**
+   * Returns the names of all projections that have a header record. This includes dropped
+   * projections, because they keep their header.
+   */
   private static List<String> names(ReadHandle store) {
     var names = new ArrayList<String>();
     store.scan(
@@ -86,17 +102,23 @@ final class StoredBuild {
     return keys;
   }
 
-  /** The header of this generation. That of a rebuild is derived from {@link #servedHeader}. */
+  /**
+   * Returns the header of this build. For a build that a rebuild is filling, the header is derived
+   * from {@link #servedHeader}.
+   */
   Header header() {
     return header;
   }
 
-  /** The projection's header as it is stored, which names the served generation. */
+  /** Returns the projection's header as it is stored, which names the served build. */
   Header servedHeader() {
     return servedHeader;
   }
 
-  /** False if a request names a generation that has ended, so that the served one was selected. */
+  /**
+   * Returns true if this build has the given number. The result is false if a request names a build
+   * that has been discarded, in which case the constructor has selected the served build instead.
+   */
   boolean is(long buildNumber) {
     return buildNumber == header.buildNumber();
   }
@@ -105,7 +127,10 @@ final class StoredBuild {
     return header == servedHeader ? this : served(name, store);
   }
 
-  /** This generation, and the one that a rebuild is filling beside it. */
+  /**
+   * Returns this build and, if this is the served build and a rebuild is in progress, the build
+   * that the rebuild is filling.
+   */
   List<StoredBuild> live() {
     return Stream.concat(Stream.of(this), rebuilding().stream()).toList();
   }
@@ -122,7 +147,9 @@ final class StoredBuild {
   }
 
   /**
-   * @param key the only instance to read. If empty, the state has all instances
+   * Reads the state of this build.
+   *
+   * @param key the key of the only instance to read. If empty, the state includes all instances
    */
   ProjectionState state(Optional<String> key) {
     var offsets =
@@ -141,24 +168,39 @@ final class StoredBuild {
         rebuilding().map(it -> it.state(key)));
   }
 
-  /** Whether an instance is paused. Each commit asks, so this reads only the instance's record. */
+  /**
+   * Returns true if an instance is paused, either individually or as part of the whole projection.
+   * This is checked for every commit to a view, so the method reads the instance's record instead
+   * of the whole state.
+   */
   boolean isPaused(String instance) {
     var key = Optional.of(instance);
     var instances = values(key, keys::instance).map(ProjectionRecords::instance).toList();
     return new ProjectionState(name, header, view(), instances, List.of()).pauseOf(key).isPaused();
   }
 
-  /** A generation may have a gap before it begins, so this takes the keys of any generation. */
+  /**
+   * Reads the record of the events that a build has missed or is allowed to miss. The keys may
+   * belong to any build, because a forced rebuild writes this record before its build starts.
+   */
   ProjectionGap gapIn(ProjectionKeys buildKeys) {
     return store.get(buildKeys.gap()).map(ProjectionRecords::gap).orElse(ProjectionGap.NONE);
   }
 
-  /** They have a key of their own, because each read of the view looks them up. */
+  /**
+   * Returns the instances that could not start because events of their source had been deleted.
+   * These rejections are stored under a separate key, because every read of the view looks them up.
+   */
   List<ProjectionGap.Rejection> rejections() {
     return store.get(keys.rejections()).map(ProjectionRecords::rejections).orElse(List.of());
   }
 
-  /** The value of one key of a kind, or those of all. */
+  /**
+   * Returns the value of one record of a kind, or the values of all records of that kind if {@code
+   * key} is empty.
+   *
+   * @param kind returns the storage key for the key of an instance or partition
+   */
   private Stream<byte[]> values(Optional<String> key, Function<String, byte[]> kind) {
     if (key.isPresent()) {
       return store.get(kind.apply(key.get())).stream();

@@ -19,29 +19,41 @@ import java.util.List;
 import org.apache.pekko.Done;
 
 /**
- * The puts and deletes of one commit to a view, which take effect together although they may not
- * fit one Raft command.
+ * Collects the puts and deletes of one commit to a view, and makes them take effect atomically even
+ * if they do not fit into one Raft command.
  *
- * <p>A large append is invisible until its head moves. That does not work for rows, which replace
- * others. So a large change is first written as a redo log:
+ * <p>A large append of events can simply be written in several batches, because the events are
+ * invisible until the entity's head record (its sequence numbers) is updated. That does not work
+ * for rows, because they overwrite existing rows. A <em>large change</em> is therefore first
+ * written as a redo log:
  *
  * <ol>
- *   <li>Its mutations are <em>staged</em> as the pieces of a blob. After a crash, the next writer
- *       deletes them like those of any unfinished write: see {@link StagedKeys}.
- *   <li>One put of the view's state names the blob. From then on the change is committed.
- *   <li>Further writes each <em>apply</em> some pieces, and delete them. The last piece has the
- *       offsets, and the state that no longer names the blob.
+ *   <li>The mutations are <em>staged</em>, that is, stored as the pieces of a blob. After a crash,
+ *       the group's next writer (the actor that proposes batches on the leader) deletes these
+ *       pieces like those of any unfinished write: see {@link StagedKeys}.
+ *   <li>A single put makes the view's state refer to the blob. From then on, the change is
+ *       committed.
+ *   <li>Each further write <em>applies</em> some pieces and deletes them. The last piece contains
+ *       the projection's offsets, and the view state that no longer refers to the blob.
  * </ol>
  *
- * <p>During the third step, the view's reads wait, and any write of the projection first goes on
- * with that step. So does a new writer, also after a restore, because the id has a sweep mark. A
- * change of 3 MiB takes about 17 batches for the first step, and 20 for the third.
+ * <p>During the third step, reads of the view wait, and any write to the projection first continues
+ * that step. A new writer also continues it, even after a restore, because the second step marks
+ * the projection for a sweep (the writer's background cleanup). A change of 3 MiB needs about 17
+ * batches for the first step and 20 for the third.
  */
 final class ViewChange {
-  /** A commit also deletes the former index entries, which its request does not name. */
+  /**
+   * The maximum size of a change, in bytes. It is higher than the size limit of a commit request,
+   * because a commit also deletes the previous index entries of its rows, which are not part of the
+   * request.
+   */
   static final long MAX_BYTES = 3L * SizeLimit.VIEW_CHANGE.bytes();
 
-  /** What a write reads to apply it. That fills a batch of the default size. */
+  /**
+   * The approximate number of bytes of staged pieces that one write reads in order to apply them.
+   * This amount fills a batch of the default size.
+   */
   private static final int BYTES_PER_STEP = 192 << 10;
 
   private final ProjectionKeys keys;
@@ -77,10 +89,13 @@ final class ViewChange {
   }
 
   /**
-   * Ends the change. The decision is false if it is too large, and then writes nothing.
+   * Completes the change, and returns the decision that writes it: directly if it fits into one
+   * batch, and otherwise as a large change. If the change is too large even for that, the decision
+   * writes nothing and its result is false.
    *
-   * @param offsets the changes of offsets and skips
-   * @param afterCommit how the writer gets to the third step of a large change
+   * @param offsets the mutations that store the commit's offsets and skipped events
+   * @param afterCommit the follow-up action through which the writer starts applying the pieces of
+   *     a large change
    */
   RequestDecision<Boolean> finish(
       Mutations offsets,
@@ -123,7 +138,12 @@ final class ViewChange {
     };
   }
 
-  /** One step must be able to apply any piece, and one to delete all of them after a crash. */
+  /**
+   * Returns true if each piece can be applied within one batch, and if one batch can delete all
+   * pieces after a crash.
+   *
+   * @param room the space in a batch, in bytes
+   */
   private static boolean canBeStaged(List<Mutations> pieces, int room) {
     return pieces.size() * Blob.DELETION_BYTES_PER_PIECE <= room
         && pieces.stream().allMatch(it -> it.size() + Blob.DELETION_BYTES_PER_PIECE <= room);
@@ -133,7 +153,10 @@ final class ViewChange {
     return Blob.ofPieces(Keys.sliceOf(keys.prefix), change.number(), change.pieces());
   }
 
-  /** Applies the next pieces of an unfinished change. The request is then decided again. */
+  /**
+   * Applies the next pieces of an unfinished large change. The writer then executes the current
+   * request again instead of responding to it.
+   */
   static RequestDecision<Done> applySome(ProjectionKeys keys, LargeChange large, ReadHandle store) {
     var steps = new ArrayList<Mutations>();
     var pieceKeys = blobOf(keys, large).pieceKeys();
@@ -159,7 +182,10 @@ final class ViewChange {
     };
   }
 
-  /** The data as it will be when an unfinished change is applied, for a reader that can't wait. */
+  /**
+   * Returns a handle that shows the data as it will be once an unfinished large change has been
+   * applied. It is meant for a reader that cannot wait, such as an export.
+   */
   static ReadHandle asIfApplied(ProjectionKeys keys, LargeChange large, ReadHandle store) {
     var overlay = new OverlayHandle(store);
     for (var key : blobOf(keys, large).pieceKeys()) {

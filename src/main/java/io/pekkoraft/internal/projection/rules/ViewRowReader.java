@@ -28,27 +28,39 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the rows of a view for one request. */
+/**
+ * Reads the rows of a view from the data of an event group, by key or by scanning a range of a
+ * table or a secondary index. One object serves one request, because it counts the bytes that it
+ * has read in order to limit the size of the response.
+ */
 final class ViewRowReader {
-  /** A page ends after the row that exceeds it. */
+  /**
+   * The size limit for all pages of one response, in bytes. Reading stops after the row that
+   * reaches this limit.
+   */
   private static final int PAGE_BYTES = 128 << 10;
 
-  /** What a page without rows adds to a reply, and its scan to the work of a request. */
+  /**
+   * The number of bytes that is counted for each page in addition to its rows. It accounts for the
+   * size of an empty page in the response, and for the work of the scan.
+   */
   private static final int EMPTY_PAGE_BYTES = 128;
 
-  /** No text in UTF-8 has this byte. */
+  /** A position that sorts after all row keys, because UTF-8 text never contains the byte 0xFF. */
   private static final Bytes END = Bytes.wrap(new byte[] {-1});
 
   private final ProjectionKeys keys;
   private final ReadHandle store;
 
-  /** Of all pages of the request. */
+  /** The total size of all pages that have been read for the request so far. */
   private int bytes;
 
   /**
-   * The value of a row's key. It has the index keys, so that their entries can be removed.
+   * A row as it is stored under its key.
    *
-   * @param version of the view in the release that has written it
+   * @param indexKeys the keys of the row in the secondary indexes. They are stored with the row so
+   *     that its index entries can be removed when the row changes
+   * @param version the version of the view in the application release that wrote the row
    */
   record Stored(long revision, Payload value, List<Bytes> indexKeys, int version) {
     static Stored decode(byte[] value) {
@@ -56,12 +68,18 @@ final class ViewRowReader {
       return new Stored(in.number(), in.payload(), in.list(RecordInput::bytes), in.integer());
     }
 
-    /** A row without index entries, whose value does not matter. */
+    /**
+     * Returns a placeholder for a row of which only the revision is needed. It has an empty value
+     * and no index keys.
+     */
     static Stored at(long revision) {
       return new Stored(revision, new Payload(0, "", Bytes.EMPTY), List.of(), 0);
     }
 
-    /** Shares no array with this one. */
+    /**
+     * Returns a copy of this row without the bytes of its value. The copy shares no array with this
+     * row, so it does not keep the value in memory.
+     */
     Stored withoutValue() {
       return new Stored(
           revision,
@@ -85,12 +103,19 @@ final class ViewRowReader {
     this.store = store;
   }
 
-  /** RocksDB's {@code multiGet} is slower for rows: it looks each absent key up twice. */
+  /**
+   * Returns the encoded row with the given key, or empty if there is no such row. Rows are looked
+   * up one at a time, because RocksDB's {@code multiGet} is slower for rows: it looks up each
+   * absent key twice.
+   */
   Optional<byte[]> lookUp(String key) {
     return store.get(keys.row(key));
   }
 
-  /** The position of the first row from a position on that is not excluded, or one behind all. */
+  /**
+   * Returns the position of the first row at or after {@code position} whose key is not excluded,
+   * or {@link #END} if there is no such row.
+   */
   Bytes firstFrom(Bytes position, Predicate<String> isExcluded) {
     var first = new ArrayList<Bytes>();
     store.scan(
@@ -114,7 +139,10 @@ final class ViewRowReader {
   }
 
   /**
-   * @param sourceOf gets the name of a table
+   * Reads one page for each scan, in order, until the size limit of the response is reached. The
+   * result may therefore have fewer pages than there are scans.
+   *
+   * @param sourceOf returns the metadata of a page, given the name of its table
    */
   List<RowPage> scan(List<Scan> scans, Function<String, PageSource> sourceOf) {
     var pages = new ArrayList<RowPage>();
@@ -163,9 +191,10 @@ final class ViewRowReader {
   }
 
   /**
-   * What a page has now. The rows are passed to {@code onRow}.
+   * Repeats a range read that a handler has made, in order to validate the handler's commit. Each
+   * row that is found is passed to {@code onRow}.
    *
-   * @return equal to {@code read} if the page has not changed
+   * @return a value that is equal to {@code read} if the rows in the range have not changed
    */
   RangeRead readAgain(RangeRead read, Consumer<Stored> onRow) {
     var revisions = new LongSummaryStatistics();
@@ -199,7 +228,10 @@ final class ViewRowReader {
     return sample;
   }
 
-  /** Visits each row of a range once, in the range's direction. */
+  /**
+   * Visits each row of a range once, in the direction of the range, until the visitor returns
+   * false.
+   */
   private void visit(RowRange range, Predicate<Match> visitor) {
     var isInIndex = range.index().isPresent();
     var mayRepeatRows = RowKeys.hasSeveralValues(range.index());
@@ -219,7 +251,10 @@ final class ViewRowReader {
     }
   }
 
-  /** A row that a scan has found. A count needs neither its key nor its value, so both wait. */
+  /**
+   * A row that a scan has found. Its key and its value are decoded only on demand, because counting
+   * rows needs neither.
+   */
   private final class Match {
     final Bytes position;
     private final byte[] value;

@@ -20,19 +20,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether the served generation of a view includes what a reader waits for.
+ * Decides whether a view includes the writes that a reader is waiting for. The reader's {@link
+ * WaitGoal} is either a particular event or everything that was acknowledged when the wait started.
+ * The rule examines the served build, that is, the offsets and rows that readers currently use.
  *
- * <p>It would not do to require that each instance's offset has reached that of the write. An
- * instance advances with the events of its own feed, and that feed may be idle. So the rule looks
- * for the last entry of the feed up to the goal. Example: the goal is 900, and an instance is at
- * 700. If its feed has no entry from 701 to 900, the instance is not behind. If the last such entry
- * is 820, the reader waits until the instance has committed 820.
+ * <p>It would be wrong to require that the offset of each projection instance has reached the
+ * offset of the goal. An instance advances with the entries of its own feed (the tag or slice range
+ * that it reads), and that feed may be idle. The rule therefore looks for the last entry of the
+ * feed up to the goal. For example, suppose that the goal is offset 900 and an instance is at 700.
+ * If its feed has no entry from 701 to 900, the instance is not behind. If the last such entry is
+ * 820, the reader waits until the instance has committed 820.
  *
- * <p>Two cases are left to the reader's node: feeds that lie in other groups, and a view that has
- * passed the goal but may have skipped or missed some of it.
+ * <p>Two cases are left for the reader's node to decide: feeds that are stored in other Raft
+ * groups, and a view that has passed the goal but may have skipped or missed some of its events.
  */
 final class WaitRules {
-  /** A part of the source that has yet to be processed up to an offset. */
+  /** A part of the view's source that must still be processed up to the offset {@code neededTo}. */
   private record Behind(Position part, long neededTo) {}
 
   private final AwaitView request;
@@ -101,7 +104,11 @@ final class WaitRules {
     return Optional.empty();
   }
 
-  /** Chooses the part that is furthest behind, because the others will probably finish earlier. */
+  /**
+   * Searches the group's data for a part of the source that has unprocessed entries up to the goal.
+   * The search is possible only if this group stores all events. It returns the part that is
+   * furthest behind, because the other parts will probably catch up earlier.
+   */
   private Optional<Behind> foundToBeBehind(List<Position> open) {
     if (!request.isOnlyGroup()) {
       return Optional.empty();
@@ -115,7 +122,11 @@ final class WaitRules {
     return Optional.empty();
   }
 
-  /** A swept event is in no backlog, even if the view has not read it. */
+  /**
+   * Returns true if it is certain that the given parts of the source have no unprocessed events.
+   * Finding no unprocessed entries is not sufficient, because deleted events may have been removed
+   * from the store before the view read them.
+   */
   private boolean hasNothingLeft(List<Position> open) {
     var needed = SourceStarts.neededAfter(state, open);
     return request.isOnlyGroup()
@@ -130,7 +141,11 @@ final class WaitRules {
             && (event.wasGone() || !event.givenUpParts(state).isEmpty());
   }
 
-  /** Listed skips do not concern {@link WaitGoal.Current}, or each would fail all such waits. */
+  /**
+   * Returns true if the goal is an event, and the list of skipped events may contain that event or
+   * an earlier event of its entity. The list is ignored for {@link WaitGoal.Current}, because a
+   * single skip would otherwise make all such waits fail.
+   */
   private boolean hasSkipped() {
     return goal instanceof WaitGoal.Event event
         && state.skips().count() > 0

@@ -1,9 +1,14 @@
 /**
- * What the writer of an event group does with each request of a projection. {@code ProjectionRules}
- * is the entry point, and passes each request to the rules of its topic, which read the store
- * through {@code StoredBuild}. {@code CommitRules} validates and stores the offsets and rows of one
- * commit. {@code ProjectionKeys} and {@code ProjectionRecords} define the stored format. Like the
- * rules of the store, these rules are deterministic: they turn a request and a read handle into a
- * result and a change.
+ * Defines how the writer of an event group handles each projection request. An event group is a
+ * Raft group of the event store, and its writer is the actor on the leader's node that validates
+ * requests and proposes the resulting changes.
+ *
+ * <p>{@code ProjectionRules} is the entry point, and passes each request to the rules class that is
+ * responsible for it. The rules read the stored state through {@code StoredBuild}. {@code
+ * CommitRules} validates and stores the offsets and rows of one commit. {@code ProjectionKeys} and
+ * {@code ProjectionRecords} define the storage format.
+ *
+ * <p>Like the event store's own rules, these rules are deterministic. From a request and a
+ * read-only handle to the data, they compute a result and a set of changes.
  */
 package io.pekkoraft.internal.projection.rules;

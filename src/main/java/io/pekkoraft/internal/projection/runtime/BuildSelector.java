@@ -4,13 +4,20 @@ import io.pekkoraft.internal.projection.state.ProjectionState;
 import java.util.List;
 
 /**
- * The generations that one {@link InstanceActor} follows. During a rebuild, an instance of a view
- * fills two generations, and a failure in one must not stop the other. So it has two actors. One
- * live generation is always even and the other odd, so the actors need not agree on anything, and
- * the run of the rebuild simply goes on when the readers switch to it.
+ * Selects the builds of a projection that one {@link InstanceActor} works on. A <em>build</em>
+ * consists of the offsets and rows of a projection since it was created or since a rebuild started.
+ *
+ * <p>During a rebuild, an instance of a view fills both the build that is served to readers and the
+ * new build, and a failure in one build must not stop the other. Such an instance therefore has two
+ * actors, one for even build numbers and one for odd build numbers. Of two builds that exist at the
+ * same time, one is always even and the other odd, so the actors need no coordination. The actor
+ * that fills the new build simply continues when readers are switched to that build.
  */
 enum BuildSelector {
-  /** For a projection without a view, whose handlers must never overlap. */
+  /**
+   * Selects every build. A projection without a view has a single actor with this selector, because
+   * its handlers must never run concurrently.
+   */
   ALL,
   EVEN,
   ODD;
@@ -23,7 +30,10 @@ enum BuildSelector {
     return this == ALL || this == (state.header().buildNumber() % 2 == 0 ? EVEN : ODD);
   }
 
-  /** The live generation that it follows, or the served one if it follows none. */
+  /**
+   * Returns the state of the build that this selector follows, or the state of the served build if
+   * the selector follows none of the current builds.
+   */
   ProjectionState select(ProjectionState served) {
     return served.live().stream().filter(this::follows).findFirst().orElse(served);
   }

@@ -11,24 +11,33 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.Done;
 
 /**
- * Lets the instance of a view collect events for up to 100 ms, unless a reader is waiting.
+ * Lets a projection instance that fills a view collect events for up to 100 ms before it processes
+ * them, unless a reader is waiting for the view to catch up.
  *
- * <p>At 200 writes a second, each event would otherwise cost a reply from the leader and a
- * replicated commit of its own, which doubles the cost of a write. So after each report of new
- * events, the instance's query stops looking for further ones, and then delivers the events of that
- * pause together. A pause does not hold up a backlog, and an event that follows a quiet period is
- * committed at once.
+ * <p>At 200 writes per second, each event would otherwise need its own response from the leader and
+ * its own replicated commit, which doubles the cost of a write. So after each notification of new
+ * events, the instance's query pauses its search for further events, and then delivers the events
+ * of that pause together. A pause does not delay a backlog, and an event that follows a quiet
+ * period is committed immediately.
  *
- * <p>A reader may wait on any node, so only the view's leader knows of it. During a pause, the
- * instance therefore has a {@link WatchWaits} open there, whose answer ends the pause. The instance
- * then makes no pause for a second, and asks again before that second is over. So under a steady
- * stream of waits, no wait depends on that answer. Thread-safe.
+ * <p>A reader may be waiting on any node, so only the leader of the view's Raft group is aware of
+ * the reader. During a pause, the instance therefore keeps a {@link WatchWaits} long poll open at
+ * that leader, and the response ends the pause. If a reader is waiting, the instance does not pause
+ * for one second, and polls again before that second is over. With a steady stream of waiting
+ * readers, no reader therefore has to wait for the response to the poll.
+ *
+ * <p>This class is thread-safe.
  */
 final class CollectionDelay implements ReadPacing {
-  /** Pauses end at multiples of this time, so the instances of a node share their requests. */
+  /**
+   * The maximum length of a pause. Pauses end at multiples of this interval, so that the instances
+   * on a node resume together and can share their requests.
+   */
   static final Duration INTERVAL = Duration.ofMillis(100);
 
-  /** How long the instance makes no pause after it has learned of a reader. */
+  /**
+   * The time for which the instance does not pause after it has learned that a reader is waiting.
+   */
   static final Duration HURRY = Duration.ofSeconds(1);
 
   private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(5);
@@ -37,12 +46,14 @@ final class CollectionDelay implements ReadPacing {
   private final LongSupplier nanoTime;
   private final BiConsumer<Duration, Runnable> timer;
 
-  // Guarded by this.
+  // The following fields are guarded by this object's monitor.
   private CompletableFuture<Done> pause = CompletableFuture.completedFuture(Done.done());
   private long readerSeenAt;
   private boolean isWatching;
 
   /**
+   * Creates the delay for one instance.
+   *
    * @param timer runs a task after a delay
    */
   CollectionDelay(
@@ -79,7 +90,10 @@ final class CollectionDelay implements ReadPacing {
     return current;
   }
 
-  /** Any answer ends the pause, because the instance would no longer learn of a reader. */
+  /**
+   * Handles the response to the long poll, or its failure. The pause ends even if no reader is
+   * waiting, because without an open poll the instance would not learn of a new reader.
+   */
   private void onAnswer(boolean hasReader) {
     CompletableFuture<Done> current;
     synchronized (this) {

@@ -28,26 +28,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the stored offset of an idle run past the entries that never become envelopes: those that
- * an adapter or a filter in the source drops, and those of other slices. Otherwise they would count
- * as unprocessed until the next envelope, for the lag, for waiting readers and for deletions.
+ * Advances the stored offset of an idle {@link ProjectionRun} (one execution of a projection
+ * instance) past entries that never reach its handler. An <em>entry</em> is a stored event or
+ * durable state. An entry produces no envelope if an adapter or a filter in the source drops it, or
+ * if it belongs to the slices of another instance.
  *
- * <p>An entry that has left the query and has not arrived may be dropped, but it may also be inside
- * a {@code mapAsync} of the application. So the offset moves only after a {@link SourceTrial}.
+ * <p>Without this class, such entries would count as unprocessed until the next envelope is
+ * committed. The status would show a lag, readers that wait for the view would keep waiting, and
+ * deleted events would be retained for the projection.
  *
- * <p>An actor does that, with the phases {@code idle}, {@code patient}, {@code trying} and {@code
- * saving}. The methods of this class only reach it, and are thread-safe.
+ * <p>An entry that a query has read but that has not arrived at the run may have been dropped, but
+ * it may also still be inside a {@code mapAsync} stage of the application. The offset is therefore
+ * advanced only after a {@link SourceTrial}, which opens the source a second time to prove that it
+ * produces no envelope for these entries.
+ *
+ * <p>An actor does this work, in the phases {@code idle}, {@code patient}, {@code trying} and
+ * {@code saving}. The methods of this class only communicate with that actor, and are thread-safe.
  */
 final class DroppedEntries {
   private static final Logger LOG = LoggerFactory.getLogger(DroppedEntries.class);
 
-  /** An entry that takes longer from the query to the run causes a trial. */
+  /**
+   * The time that an entry may take to travel from the query to the run. If the entry has not
+   * arrived by then and the run is idle, a {@link SourceTrial} is started.
+   */
   private static final Duration PATIENCE = Duration.ofMillis(50);
 
-  /** How often an idle run asks the store, which also knows the entries that no query has read. */
+  /**
+   * The number of polls of the projection's state between two searches for unprocessed entries
+   * while the run is idle. The search asks the store, and therefore also finds entries that no
+   * query of the run has read.
+   */
   private static final int POLLS_PER_SEARCH = 10;
 
-  /** The actor stops with its run, and later messages have no use. */
+  /**
+   * A message to the actor. Dead letters are suppressed, because the actor stops with its run and
+   * later messages are irrelevant.
+   */
   private sealed interface Message extends DeadLetterSuppression {}
 
   private enum Simple implements Message {
@@ -64,21 +81,28 @@ final class DroppedEntries {
 
   private record Searched(SourceBacklog backlog) implements Message {}
 
-  /** The source has no envelope up to this offset. */
+  /**
+   * The result of a trial that has shown that the source produces no further envelope up to the
+   * offset {@code end}.
+   */
   private record AllDropped(long end) implements Message {}
 
   private final ProjectionRun<?, ?> run;
   private final PluginStore store;
   private final ActorRef<Message> actor;
 
-  /** From the actor to the run's commits. */
+  /**
+   * The actor's latest write of the offset. The actor sets this reference, and the commits of the
+   * run read it through {@link #saved()}.
+   */
   private final AtomicReference<CompletableFuture<?>> saved =
       new AtomicReference<>(CompletableFuture.completedFuture(Done.done()));
 
   DroppedEntries(ProjectionRun<?, ?> run) {
     this.run = run;
     this.store = PluginStore.get(run.system);
-    // It reads offsets with the application's serializer, and opens the application's source.
+    // Run the actor on the dispatcher for application code, because it deserializes offsets with
+    // the application's serializer and opens the application's source.
     this.actor =
         run.system.systemActorOf(
             Behaviors.<Message>setup(
@@ -88,19 +112,23 @@ final class DroppedEntries {
             RaftDispatchers.PROJECTIONS);
   }
 
-  /** Each commit of the run waits for it, because it builds on the stored offset. */
+  /**
+   * Returns a stage that completes when this class has finished its latest write of the offset.
+   * Each commit of the run waits for the stage, because a commit is based on the revision of the
+   * stored offset.
+   */
   CompletionStage<?> saved() {
     return saved.get();
   }
 
-  /** A query of the source has read an entry. */
+  /** Notifies the actor that a query in the source has read the entry at the given offset. */
   void hasRead(long offset) {
     actor.tell(new EntryRead(offset));
   }
 
   /**
-   * Receives the stored state after each poll. Without a new write, this causes only stale reads,
-   * which need no quorum.
+   * Receives the projection's stored state after each poll. Unless there has been a new write, this
+   * causes only stale reads, which need no quorum.
    */
   void observe(ProjectionState state) {
     actor.tell(new Observed(state));
@@ -114,13 +142,16 @@ final class DroppedEntries {
     private final ActorRef<Message> self;
     private final TimerScheduler<Message> timers;
 
-    /** The highest offset that a query has read. */
+    /** The highest offset that a query in the source has read. */
     private long lastRead;
 
-    /** The last offset that this actor has stored. */
+    /** The last offset that this actor has stored, or 0 if it has not stored an offset yet. */
     private long passedTo;
 
-    /** The end of the source at the last search that has caused a trial. */
+    /**
+     * The end offset of the source according to the last search that started a trial. It prevents
+     * repeated trials for the same entries.
+     */
     private long searchedTo;
 
     private Optional<Object> startAtPoll = Optional.empty();
@@ -131,7 +162,10 @@ final class DroppedEntries {
       this.timers = timers;
     }
 
-    /** Waits for an entry that a query has read, or that only the store knows. */
+    /**
+     * The phase that waits until a query reads an entry, or until a search in the store finds an
+     * unprocessed entry.
+     */
     Behavior<Message> idle() {
       return inAnyPhase(
           Behaviors.receive(Message.class)
@@ -152,7 +186,11 @@ final class DroppedEntries {
       return trying(lastRead);
     }
 
-    /** Gives an entry time to arrive. While envelopes are pending, it looks again later. */
+    /**
+     * The phase that gives the entry at the offset {@code expected} time to arrive at the run. If
+     * the entry does not arrive, a trial starts. While the run has uncommitted envelopes, the phase
+     * waits again instead.
+     */
     private Behavior<Message> patient(long expected) {
       timers.startSingleTimer(Simple.PATIENCE_ELAPSED, PATIENCE);
       return inAnyPhase(
@@ -167,7 +205,11 @@ final class DroppedEntries {
                   }));
     }
 
-    /** A {@link SourceTrial} is under way. */
+    /**
+     * The phase in which a {@link SourceTrial} is running.
+     *
+     * @param checkedTo the offset of the last read entry that this trial covers
+     */
     private Behavior<Message> trying(long checkedTo) {
       var start = start();
       tellSelf(
@@ -190,13 +232,22 @@ final class DroppedEntries {
               .onMessageEquals(
                   Simple.STORE_SILENT,
                   () -> {
-                    searchedTo = 0; // In an idle store, no write would cause another trial.
+                    // Allow another search, because in an idle store no write would trigger another
+                    // trial.
+                    searchedTo = 0;
                     return patient(lastRead);
                   })
               .onMessageEquals(Simple.KEPT, () -> afterCheck(checkedTo)));
     }
 
-    /** An envelope is pending before its commit asks for {@link #saved}, so one sees the other. */
+    /**
+     * The phase that stores {@code end} as the offset, unless the run has received an envelope
+     * since the trial started.
+     *
+     * <p>This write cannot race with a commit of the run. The phase sets {@link #saved} before it
+     * checks for pending envelopes, and an envelope becomes pending before its commit reads {@link
+     * #saved}. So either this phase sees the envelope, or the commit waits for this write.
+     */
     private Behavior<Message> saving(Object start, long end, long checkedTo) {
       var saving = new CompletableFuture<Done>();
       saved.set(saving);
@@ -217,12 +268,15 @@ final class DroppedEntries {
               .onMessageEquals(Simple.KEPT, () -> afterCheck(checkedTo)));
     }
 
-    /** After a check, only newer entries count. */
+    /**
+     * Returns the phase that follows a check of the entries up to {@code checkedTo}. Another check
+     * starts only if a query has read newer entries.
+     */
     private Behavior<Message> afterCheck(long checkedTo) {
       return lastRead > checkedTo ? patient(lastRead) : idle();
     }
 
-    /** Adds the handlers for the messages that a phase does not handle itself. */
+    /** Adds the default handlers, for the messages that a phase does not handle itself. */
     private Behavior<Message> inAnyPhase(BehaviorBuilder<Message> phase) {
       return phase
           .onMessage(
@@ -265,7 +319,10 @@ final class DroppedEntries {
           });
     }
 
-    /** Also true if the application has its own type of offsets, which can't be moved from here. */
+    /**
+     * Returns true if the run has reached the given offset. Also returns true if the application
+     * uses its own offset type, because this class cannot advance such offsets.
+     */
     private boolean hasArrived(long offset) {
       var start = start();
       return start instanceof Sequence it
@@ -273,7 +330,10 @@ final class DroppedEntries {
           : !(start instanceof TimestampOffset);
     }
 
-    /** The offset after which the source has yet to deliver. */
+    /**
+     * Returns the offset after which the source has not delivered anything yet. This is the run's
+     * latest offset, or the offset that this actor has stored if that is later.
+     */
     private Object start() {
       var latest = run.offsets.latest().orElse(Offset.noOffset());
       var isBefore =

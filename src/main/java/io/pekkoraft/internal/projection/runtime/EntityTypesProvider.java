@@ -20,8 +20,9 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * The source provider of {@code RaftProjection.eventsBySlices}, for both languages. Pekko's own
- * provider takes only one entity type.
+ * The source provider that {@code RaftProjection.eventsBySlices} returns, for both the Java and the
+ * Scala API. It reads several entity types in one query, whereas Pekko's own provider accepts only
+ * one entity type.
  */
 public final class EntityTypesProvider<E> extends SourceProvider<Offset, EventEnvelope<E>>
     implements org.apache.pekko.projection.scaladsl.SourceProvider<Offset, EventEnvelope<E>> {

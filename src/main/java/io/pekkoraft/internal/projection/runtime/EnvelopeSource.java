@@ -18,12 +18,16 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * A source provider of either language.
+ * A common representation of Pekko's Java and Scala {@code SourceProvider}, so that the code that
+ * runs a projection does not have to distinguish between the two APIs. It also holds the options
+ * that determine how a new instance starts.
  *
- * @param provider as the application has passed it
- * @param open gets a function that reads the stored offset
- * @param initialOffset where an instance begins that has never stored an offset
- * @param acceptsGap whether an instance may begin although events of its source were deleted
+ * @param provider the source provider that the application has passed
+ * @param open opens the stream of envelopes, given a function that reads the stored offset
+ * @param initialOffset supplies the offset at which an instance starts if it has never stored an
+ *     offset
+ * @param acceptsGap true if an instance may start even though events of its source have been
+ *     deleted
  */
 public record EnvelopeSource<O, E>(
     Object provider,
@@ -34,7 +38,7 @@ public record EnvelopeSource<O, E>(
     Optional<Supplier<CompletionStage<Optional<O>>>> initialOffset,
     boolean acceptsGap) {
 
-  @SuppressWarnings("unchecked") // A provider verifies its own type of offset.
+  @SuppressWarnings("unchecked") // A provider verifies offsets of its own offset type.
   public static <O, E> EnvelopeSource<O, E> ofJava(SourceProvider<O, E> provider) {
     if (provider instanceof WithStart<O, E> wrapped) {
       return wrapped.source;
@@ -90,8 +94,9 @@ public record EnvelopeSource<O, E>(
   }
 
   /**
-   * Carries an initial offset, or the acceptance of a gap, to the projection. Only that can tell a
-   * new instance from one that has begun.
+   * The source provider that {@code withInitialOffset} and {@code acceptingGap} return. It only
+   * carries these options to the projection, and cannot be opened itself, because only the
+   * projection can distinguish a new instance from an instance that has run before.
    */
   public static final class WithStart<O, E> extends SourceProvider<O, E>
       implements org.apache.pekko.projection.scaladsl.SourceProvider<O, E> {

@@ -22,32 +22,46 @@ import org.apache.pekko.persistence.query.Sequence;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the envelopes of a run's source into {@link ReceivedEnvelope}, and knows which are not
- * committed yet.
+ * Wraps each envelope from the source of a {@link ProjectionRun} (one execution of a projection
+ * instance) in a {@link ReceivedEnvelope}, and tracks which envelopes are <em>pending</em>, that
+ * is, accepted for the handler but not yet committed.
  *
- * <p>The application's source is opaque, and an envelope says neither how large it is nor whether a
- * query can resume behind it. The queries of this store inside the source say that here, and their
- * elements are matched with the envelopes by the offset.
+ * <p>The run needs to know how large an envelope is, and whether a query can resume directly after
+ * it. A query cannot do so if, for example, an event adapter has split one event into several
+ * envelopes and this envelope is not the last of them. The application's source is opaque, and an
+ * envelope contains neither fact. The event store's queries inside the source therefore report each
+ * element that they deliver to this class, which matches the elements with the envelopes by their
+ * offsets.
  *
  * <p>Only the run's stream calls {@link #receive}. The other methods are thread-safe, because the
- * source may have an asynchronous boundary.
+ * source may contain an asynchronous boundary.
  */
 final class EnvelopeTracker<O, E> implements QueryObserver {
-  /** Bounds the memory if a flow drops envelopes for a long time. */
+  /**
+   * The maximum number of pending envelopes that are tracked individually. It bounds the memory
+   * usage if a handler's flow drops envelopes for a long time, so that nothing is committed.
+   */
   private static final int MAX_PENDING = 4096;
 
   /**
-   * @param createdAt in milliseconds since 1970; 0 if the source does not know it
+   * An envelope that has not been committed yet.
+   *
+   * @param ordinal the number of envelopes that the run received before this envelope
+   * @param createdAt the creation time of the envelope in milliseconds since 1970, or 0 if the
+   *     source does not provide it
    */
   private record Pending(long ordinal, long createdAt) {}
 
   /**
-   * An offset that a part of a split event has, although a query can't resume behind the part.
+   * Describes an offset that is carried by one or more parts of a split event, although a query
+   * cannot resume directly after these parts. Offset objects are kept so that they can be compared
+   * by identity, because different elements can have equal offsets.
    *
    * @param event the offset of the whole event
-   * @param ofPart the very object that the first such part has
-   * @param ofEarlier the very object of the element before that part, if it has the same value.
-   *     Imported offsets are consecutive, so that element may be another event
+   * @param ofPart the offset object of the first such part
+   * @param ofEarlier the offset object of the element before that part if it has an equal value,
+   *     and otherwise null. The offsets of imported events are consecutive, so that element may be
+   *     a different event
    */
   private record SharedOffset(long event, Object ofPart, @Nullable Object ofEarlier) {}
 
@@ -60,7 +74,7 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
   private final DroppedEntries dropped;
   private final LongFunction<CompletionStage<?>> recordGap;
 
-  // From the queries to the stream.
+  // The following fields pass information from the queries to the run's stream.
   private final AtomicReference<FeedSources.@Nullable Element<?>> lastDelivered =
       new AtomicReference<>();
   private final AtomicLong deliveredBytes = new AtomicLong();
@@ -68,14 +82,20 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
 
   private final Map<Object, SharedOffset> sharedOffsets = new ConcurrentHashMap<>();
 
-  /** From the stream to the commits, oldest first. */
+  /**
+   * The pending envelopes, oldest first. The run's stream adds them, and the commits remove them.
+   */
   private final Queue<Pending> pending = new ConcurrentLinkedQueue<>();
 
-  // Ordinals. The queue does not tell whether envelopes are pending, because it may be full.
+  // The ordinals of the last accepted and the last committed envelope. The queue alone does not
+  // show whether envelopes are pending, because it omits envelopes while it is full.
   private final AtomicLong lastAccepted = new AtomicLong(-1);
   private final AtomicLong lastCommitted = new AtomicLong(-1);
 
-  /** The stream's own. Null before the first envelope. */
+  /**
+   * The last envelope that was received, or null before the first envelope. Only the run's stream
+   * accesses this field.
+   */
   private @Nullable ReceivedEnvelope<E> previous;
 
   EnvelopeTracker(
@@ -161,10 +181,13 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     if (previous != null && !repeatsOffset) {
       sharedOffsets.remove(previous.offset());
     }
-    // A source that buffers has gone on to later elements, so the value alone may mislead.
+    // Exclude the earlier element by the identity of its offset. If the source buffers elements,
+    // the query may already have delivered a part of a split event that has an equal offset.
     var shared =
         Optional.ofNullable(sharedOffsets.get(offset)).filter(it -> it.ofEarlier() != offset);
-    // If the source has copied the offset, its first envelope may still be the earlier element.
+    // If the source has copied the offset object, identity does not help, and the first envelope
+    // with this offset may still be the earlier element. Do not attribute that envelope to the
+    // split event.
     var partOf =
         shared
             .filter(it -> it.ofEarlier() == null || it.ofPart() == offset || repeatsOffset)
@@ -185,7 +208,10 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     return previous;
   }
 
-  /** The envelope goes on to the handler, and is pending until it or a later one is committed. */
+  /**
+   * Records that an envelope is passed on to the handler. The envelope is pending until it or a
+   * later envelope is committed.
+   */
   void accept(ReceivedEnvelope<E> received) {
     lastAccepted.set(received.ordinal());
     var oldest = pending.peek();
@@ -195,7 +221,10 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     }
   }
 
-  /** The commits of a run come one at a time. */
+  /**
+   * Records that all envelopes up to and including {@code last} have been committed. Calls do not
+   * overlap, because a run makes one commit at a time.
+   */
   void committedUpTo(ReceivedEnvelope<E> last) {
     while (!pending.isEmpty() && pending.element().ordinal() <= last.ordinal()) {
       pending.remove();
@@ -203,7 +232,10 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     lastCommitted.accumulateAndGet(last.ordinal(), Math::max);
   }
 
-  /** Whether a query has read further entries, whose envelopes will probably follow at once. */
+  /**
+   * Returns true if a query has already read entries after the given envelope, so that further
+   * envelopes will probably follow immediately.
+   */
   boolean hasReadBeyond(ReceivedEnvelope<E> received) {
     return received.offset() instanceof Sequence offset && offset.value() < lastRead.get();
   }
@@ -212,7 +244,10 @@ final class EnvelopeTracker<O, E> implements QueryObserver {
     return lastCommitted.get() >= lastAccepted.get();
   }
 
-  /** When the oldest pending envelope was created, if there is one and its source knows that. */
+  /**
+   * Returns the creation time of the oldest pending envelope, or empty if no envelope is pending or
+   * the source does not provide that time.
+   */
   Optional<Instant> pendingSince() {
     return Optional.ofNullable(pending.peek())
         .map(Pending::createdAt)

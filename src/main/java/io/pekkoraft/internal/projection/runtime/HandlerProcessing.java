@@ -25,16 +25,23 @@ import org.apache.pekko.stream.javadsl.Flow;
 import scala.Function0;
 
 /**
- * Calls a handler whose effects are outside of the store.
+ * The processing strategy for a projection whose handler has its effects outside the event store,
+ * for example in another database.
  *
- * <p>Those effects can't be committed together with the offset, so a crash may fall between the
- * two. The {@link Mode} chooses the consequence. If the offset is stored after the call, the next
- * run repeats the envelope. If it is stored before the call, the next run leaves the envelope out.
+ * <p>These effects cannot be committed atomically with the offset, so a crash can occur between the
+ * two. The {@link Mode} determines the consequence. If the offset is stored after the handler call,
+ * the restarted projection processes the envelope again (at least once). If the offset is stored
+ * before the call, the restarted projection omits the envelope (at most once).
  *
- * @param <A> what the handler takes: an envelope, or a group of them
+ * @param <A> the argument type of the handler: a single envelope, or a group of envelopes
  */
 public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
-  /** When the offset is stored. */
+  /**
+   * Determines when the offset is stored. {@code AT_LEAST_ONCE} stores it after the handler has
+   * processed an envelope, possibly once for several envelopes. {@code AT_MOST_ONCE} stores it
+   * before each call of the handler. {@code GROUPED} passes a group of envelopes to the handler,
+   * and stores the offset afterwards.
+   */
   public enum Mode {
     AT_LEAST_ONCE,
     AT_MOST_ONCE,
@@ -91,7 +98,10 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
       return PayloadCodec.toJava(handler.start());
     }
 
-    /** Projection 1.0.0 would do this with a method that later versions of Pekko lack. */
+    /**
+     * Spawns the actor of an actor-based handler. Pekko Projection 1.0.0 cannot be left to do this,
+     * because it calls a method that later versions of Pekko no longer have.
+     */
     <T> void spawn(ActorHandlerInit<T> withActor) {
       var supervised =
           Behaviors.supervise(withActor.behavior()).onFailure(SupervisorStrategy.restart());
@@ -138,7 +148,10 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
               });
     }
 
-    /** The offset is stored before the call, so a skip needs a second commit. */
+    /**
+     * Stores the offset of an envelope, and then calls the handler. If the envelope is skipped, a
+     * second commit is needed to record the skip, because the offset has already been stored.
+     */
     CompletionStage<Done> processAtMostOnce(ReceivedEnvelope<E> one) {
       return run.saveAfter(List.of(one))
           .thenCompose(done -> process(one))
@@ -150,11 +163,13 @@ public final class HandlerProcessing<E, A> extends ProcessingStrategy<E> {
     }
 
     /**
-     * Processes a group, and stores its offset. A group is not skipped as a whole: its halves are
-     * tried, down to the envelopes that fail alone.
+     * Processes a group of envelopes and stores its offset. A failing group is never skipped as a
+     * whole. Instead, it is split in half repeatedly, so that only the envelopes that fail on their
+     * own are skipped.
      *
-     * @param isSearch whether an operator wants to skip the group's first envelope. The halves are
-     *     then tried under any strategy, and the run fails if another envelope is at fault
+     * @param isSearch true if an operator has requested to skip the first envelope of the group. A
+     *     failing group is then split regardless of the recovery strategy. If a different envelope
+     *     turns out to fail, the recovery strategy applies to that envelope, which may fail the run
      */
     CompletionStage<Done> processGroup(List<ReceivedEnvelope<E>> group, boolean isSearch) {
       if (group.size() == 1) {

@@ -13,9 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Retries or skips an envelope on which a handler fails, or whose rows can't be stored. The
- * recovery strategy decides, unless an operator has ordered the skip. A failure of the run's own
- * requests to the store never gets here, so it makes no envelope repeat or be skipped.
+ * Retries or skips an envelope if the projection's handler fails on it, or if the rows that the
+ * handler has produced for it cannot be stored. Pekko's {@link HandlerRecoveryStrategy} decides
+ * what happens, unless an operator has ordered the envelope to be skipped. If neither a retry nor a
+ * skip applies, the {@link ProjectionRun} (the current execution of the projection instance) fails.
+ *
+ * <p>Failures of the run's own requests to the event store are not passed to this class, so they
+ * never cause it to retry or skip an envelope.
  */
 final class HandlerRecovery<E> {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRecovery.class);
@@ -25,11 +29,17 @@ final class HandlerRecovery<E> {
   private final RecoveryRule rule;
   private final int retries;
 
-  /** One call of the handler. It completes with the handler's failure, if there is one. */
+  /**
+   * One call of the handler. The stage completes with the handler's failure, or with empty if the
+   * call has succeeded.
+   */
   interface Attempt extends Supplier<CompletionStage<Optional<Throwable>>> {}
 
   /**
-   * @param mayRetry false for at-most-once, whatever the settings say
+   * Creates the recovery for a run, with the recovery strategy of its projection.
+   *
+   * @param mayRetry false to disable retries regardless of the strategy, as an at-most-once
+   *     projection requires
    */
   HandlerRecovery(ProjectionRun<?, E> run, boolean mayRetry) {
     this.run = run;
@@ -39,8 +49,9 @@ final class HandlerRecovery<E> {
   }
 
   /**
-   * Completes empty if an attempt has succeeded, and with a skip if the envelope may be skipped. It
-   * fails if the run is to end.
+   * Calls the handler, with retries as the strategy allows. The returned stage completes with empty
+   * if an attempt has succeeded, and with a skip record if the envelope is to be skipped. The stage
+   * fails if the run must terminate.
    */
   CompletionStage<Optional<SkipRecord>> apply(ReceivedEnvelope<E> envelope, Attempt attempt) {
     var result = new CompletableFuture<Optional<SkipRecord>>();
@@ -48,7 +59,10 @@ final class HandlerRecovery<E> {
     return result;
   }
 
-  /** Goes from attempt to attempt. A chain of stages would grow with the retries. */
+  /**
+   * Makes one attempt, and either completes {@code result} or schedules the next attempt. All
+   * attempts share one future, because a chain of stages would grow with each retry.
+   */
   private void attempt(
       ReceivedEnvelope<E> envelope,
       Attempt attempt,
@@ -72,16 +86,22 @@ final class HandlerRecovery<E> {
             });
   }
 
-  /** Returns the skip, or empty for a retry. It throws what ends the run. */
+  /**
+   * Decides how to handle a failed attempt. Returns the skip record if the envelope is to be
+   * skipped, or empty if it is to be retried. If the run must terminate, this method throws the
+   * exception that terminates it.
+   */
   private Optional<SkipRecord> decide(
       ReceivedEnvelope<E> envelope, Throwable cause, int retriesLeft) {
     run.tell(observer -> observer.error(run.id, envelope.envelope(), cause, strategy));
     if (run.isStopping()) {
-      throw new Interrupted(); // The stop may have caused the failure, so nothing is skipped.
+      throw new Interrupted(); // Do not skip, because stopping the run may have caused the failure.
     }
     var isOrdered = run.skips.isOrdered(envelope);
     var endsRun = retriesLeft == 0 && !isOrdered && !rule.skipsAfter(cause);
-    // An operator who sees a later failure before the skip takes the ordered event as processed.
+    // Do not report a non-fatal failure while an operator's skip is uncommitted. If the skip
+    // command saw this later failure first, it would conclude that the event to skip had been
+    // processed.
     if (endsRun || !run.skips.hasUnstoredOrder()) {
       run.report(
           new InstanceProgress.EnvelopeFailed(

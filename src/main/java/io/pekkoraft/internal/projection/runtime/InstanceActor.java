@@ -33,37 +33,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life cycle of one instance of a projection. It keeps a {@link ProjectionRun} going until
- * Pekko's {@code ProjectionBehavior} stops it. Each phase is a behavior:
+ * The actor that manages the life cycle of one projection instance. It starts a {@link
+ * ProjectionRun} (one execution of the instance's stream and handler), and starts another run when
+ * necessary, until Pekko's {@code ProjectionBehavior} stops the instance. Each phase is a behavior:
  *
  * <pre>
- * phase       what it waits for                          and then
- * starting    the stored state                           running, or waiting
- * running     the end of the run                         backingOff after a failure, else ended
- *             an order                                   restarting
- * restarting  the end of the run                         starting
- * backingOff  the end of the delay, or an order          starting
- * ended       an order                                   starting
- * waiting     the end of its reason, such as a drop      starting
- * stopping    the end of the run                         the actor stops
+ * phase       waits for                            next phase
+ * starting    the stored state                     running, or waiting
+ * running     the run to terminate                 backingOff after a failure, else ended
+ *             a directive                          restarting
+ * restarting  the run to terminate                 starting
+ * backingOff  the delay to elapse, or a directive  starting
+ * ended       a directive                          starting
+ * waiting     its reason (such as a drop) to end   starting
+ * stopping    the run to terminate                 the actor stops
  * </pre>
  *
- * <p>An <em>order</em> is an operator's change of the stored state, such as a pause or a rebuild
- * ({@link InstanceDirectives}). The actor looks for one once a second. A paused instance is in the
- * phase {@code running}, with a run that reads nothing, as in Pekko's own projections.
+ * <p>A <em>directive</em> is a change of the projection's stored state that requires a restart,
+ * such as an operator's pause or rebuild (see {@link InstanceDirectives}). The actor polls the
+ * stored state once per second. A paused instance is in the phase {@code running}, with a run that
+ * reads nothing, as in Pekko's own projections.
  *
- * <p>An instance of a view has two actors. Each sees only the generation of its {@link
- * BuildSelector}.
+ * <p>An instance of a view has two actors, so that it can update the old and the new rows
+ * independently during a rebuild. Each actor sees only the build (the set of offsets and rows) that
+ * its {@link BuildSelector} selects.
  *
- * <p>A run begins only when the one before has ended, so two handlers of an instance never overlap.
- * The actor calls none of the application's code, so it goes on while a handler blocks.
+ * <p>A run starts only after the previous run has terminated, so the handlers of two runs never
+ * overlap. The actor does not call application code, so it stays responsive while a handler blocks.
  */
 final class InstanceActor<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(InstanceActor.class);
 
   /**
-   * How often an instance checks whether it was paused or rebuilt. The read may be stale, so that
-   * idle instances cause no messages between the group's peers.
+   * The interval at which an instance checks whether it has been paused or rebuilt. The read may be
+   * stale, so that idle instances cause no messages between the peers of the Raft group.
    */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
@@ -85,13 +88,19 @@ final class InstanceActor<O, E> {
   private record Reported(InstanceProgress.Event event) implements Message {}
 
   /**
-   * @param failure null if the source has completed, or the run was stopped
+   * Notifies the actor that its run has terminated.
+   *
+   * @param failure the cause of the failure, or null if the source has completed or the run was
+   *     stopped
    */
   private record RunEnded(@Nullable Throwable failure) implements Message {}
 
-  /** The one way to reach the actor from outside. */
+  /** The only interface through which other classes control the actor. */
   interface Handle {
-    /** Completes when the actor has stopped. That waits for the handler, but for no back-off. */
+    /**
+     * Stops the instance. The returned stage completes when the actor has stopped. Stopping waits
+     * for the handler to finish, but does not wait for a back-off delay.
+     */
     CompletionStage<Done> stop();
   }
 
@@ -107,16 +116,19 @@ final class InstanceActor<O, E> {
   private final CompletableFuture<Done> stopped;
   private final InstanceProgress progress;
 
-  /** The first state that the instance has read. Null until the store has answered. */
+  /** The first stored state that the instance read, or null until the store has responded. */
   private @Nullable ProjectionState first;
 
-  /** The state in which it has last started; a later order is new. Null like {@link #first}. */
+  /**
+   * The stored state in which the instance last started, or null until the store has responded.
+   * Polled states are compared with this state to detect new directives.
+   */
   private @Nullable ProjectionState begunIn;
 
-  /** The latest attempt to end the rebuild that it takes part in. */
+  /** The latest attempt to switch readers to the rebuild in which this instance takes part. */
   private CompletableFuture<Done> switchover = CompletableFuture.completedFuture(Done.done());
 
-  /** The end of the run that has begun last. */
+  /** Completes when the most recently started run has terminated. */
   private CompletableFuture<Done> runEnd = CompletableFuture.completedFuture(Done.done());
 
   static <O, E> Handle spawn(
@@ -124,7 +136,8 @@ final class InstanceActor<O, E> {
       StoreProjection<O, E> projection,
       StoredProjection stored,
       BuildSelector lane) {
-    var restarts = projection.options.restarts(system); // Invalid settings fail the caller.
+    // Read the settings here, so that invalid settings fail the caller.
+    var restarts = projection.options.restarts(system);
     var listing = LocalInstances.get(system).newListing();
     var stopped = new CompletableFuture<Done>();
     Behavior<Message> behavior =
@@ -179,7 +192,10 @@ final class InstanceActor<O, E> {
 
   // The phases
 
-  /** Reads the stored state. The read is linearizable, so it has all orders up to now. */
+  /**
+   * The phase that reads the stored state before a run starts. The read is linearizable, so it
+   * reflects all directives that have been issued so far.
+   */
   private Behavior<Message> starting() {
     timers.cancel(Simple.BACKOFF_ELAPSED);
     context.pipeToSelf(
@@ -213,10 +229,10 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * The run processes envelopes.
+   * The phase in which the run processes envelopes.
    *
-   * @param upkeep what the run does beside that, such as filling an index. It gets no further state
-   *     until that is done
+   * @param upkeep the run's current background work, such as filling an index. Polled states are
+   *     not passed to the run until this work has completed
    */
   private Behavior<Message> running(ProjectionRun<O, E> run, CompletableFuture<?> upkeep) {
     return withRun(
@@ -240,14 +256,17 @@ final class InstanceActor<O, E> {
       progress.forgetFailures();
       return ended();
     } else if (failure instanceof Interrupted) {
-      return starting(); // A commit has met an order before the poll has.
+      return starting(); // A commit has detected a directive before the poll did.
     } else if (run.isOwnAbruptEnd(failure)) {
-      return Behaviors.stopped(); // The actor system terminates.
+      return Behaviors.stopped(); // The actor system is terminating.
     }
     return failed(failure);
   }
 
-  /** An order has arrived. The run stores its offset and stops, and the next follows at once. */
+  /**
+   * The phase after a directive has been detected. The run stores its offset and stops, and then
+   * the next run starts without a delay.
+   */
   private Behavior<Message> restarting(ProjectionRun<O, E> run) {
     run.stop();
     return withRun(run, polled -> Behaviors.same())
@@ -255,7 +274,10 @@ final class InstanceActor<O, E> {
         .build();
   }
 
-  /** Waits after a failure. An order ends the wait, because it may have removed the cause. */
+  /**
+   * The phase that waits for the back-off delay after a failure. A directive cancels the delay,
+   * because it may have removed the cause of the failure.
+   */
   private Behavior<Message> backingOff(Duration delay) {
     listing.publish(progress.report(false, Optional.empty()));
     timers.startSingleTimer(Simple.BACKOFF_ELAPSED, delay);
@@ -264,13 +286,19 @@ final class InstanceActor<O, E> {
         .build();
   }
 
-  /** The source has completed, or no restart is left. Only an order begins another run. */
+  /**
+   * The phase after the source has completed, all restarts have been used up, or the projection has
+   * turned out to be misconfigured. Only a directive starts another run.
+   */
   private Behavior<Message> ended() {
     listing.publish(progress.report(true, Optional.empty()));
     return withoutRun(this::startIfOrdered).build();
   }
 
-  /** The projection has no use for this instance, for as long as the reason lasts. */
+  /**
+   * The phase in which the instance must not run, for example because the projection has been
+   * dropped. The instance starts again when the reason no longer applies.
+   */
   private Behavior<Message> waiting(InstanceDirectives.Wait reason) {
     if (reason == InstanceDirectives.Wait.DROPPED) {
       LOG.warn("{} {}", id, reason.explanation);
@@ -282,7 +310,10 @@ final class InstanceActor<O, E> {
         .build();
   }
 
-  /** The run stores its offset and stops, and then the actor does. */
+  /**
+   * The phase in which the run stores its offset and stops. The actor stops after the run has
+   * terminated.
+   */
   private Behavior<Message> stopping(ProjectionRun<O, E> run) {
     run.stop();
     return withRun(run, polled -> Behaviors.same())
@@ -290,7 +321,7 @@ final class InstanceActor<O, E> {
         .build();
   }
 
-  // What the phases have in common
+  // Message handling that the phases share
 
   private BehaviorBuilder<Message> withRun(
       ProjectionRun<O, E> run, Function<Polled, Behavior<Message>> onPolled) {
@@ -310,7 +341,7 @@ final class InstanceActor<O, E> {
         .onSignalEquals(
             PostStop.instance(),
             () -> {
-              run.stop(); // It has not ended if the actor system terminates.
+              run.stop(); // The run may still be active if the actor system is terminating.
               return onStopped();
             });
   }
@@ -331,9 +362,12 @@ final class InstanceActor<O, E> {
     listing.publish(progress.report(false, run.intake.pendingSince()));
   }
 
-  // Orders
+  // Polling for directives
 
-  /** The next poll is scheduled when one has ended, so a slow store gets one at a time. */
+  /**
+   * Returns the message handlers that poll the stored state. The next poll is scheduled only when
+   * the previous poll has completed, so that polls do not pile up if the store is slow.
+   */
   private BehaviorBuilder<Message> polling(Function<Polled, Behavior<Message>> onPolled) {
     return Behaviors.receive(Message.class)
         .onMessageEquals(Simple.POLL, this::poll)
@@ -343,14 +377,19 @@ final class InstanceActor<O, E> {
             polled -> {
               schedulePoll();
               if (begunIn == null) {
-                remember(polled.state()); // Or no order could be newer, and end the back-off.
+                // Without a state to compare with, no directive could cancel the back-off.
+                remember(polled.state());
               }
               attemptSwitch(polled.state());
               return onPolled.apply(polled);
             });
   }
 
-  /** It needs no run, because the source may have completed. A later poll repeats a failure. */
+  /**
+   * If this actor fills a rebuild, tries to switch the view's readers to the rebuilt rows. The
+   * actor does this instead of the run, because there is no run after the source has completed. A
+   * failed attempt is repeated after a later poll.
+   */
   private void attemptSwitch(ProjectionState state) {
     if (state.header().isOfRebuild() && switchover.isDone()) {
       switchover =
@@ -366,9 +405,11 @@ final class InstanceActor<O, E> {
   }
 
   /**
-   * A poll may be answered by any replica. If the answer lacks a write that this instance knows of,
-   * either the replica lags, or the recovery of a lost quorum has lost the write. A linearizable
-   * read tells these apart.
+   * Reads the stored state, and retries acquiring any slices that the instance is waiting for.
+   *
+   * <p>The read may be stale. If the response is missing a write that this instance has already
+   * seen, then either the responding replica is behind, or the write was lost when the group was
+   * recovered after losing its quorum. A second, linearizable read distinguishes the two cases.
    */
   private Behavior<Message> poll() {
     var key = Optional.of(id.key());
@@ -416,13 +457,16 @@ final class InstanceActor<O, E> {
     return requiresRestart(polled) ? startingAfresh() : Behaviors.same();
   }
 
-  /** After an order, the instance has all of its restarts again. */
+  /**
+   * Starts the instance after a directive. The failure count is reset, so that the instance has its
+   * full number of restarts again.
+   */
   private Behavior<Message> startingAfresh() {
     progress.forgetFailures();
     return starting();
   }
 
-  // Failures
+  // Failure handling
 
   private Behavior<Message> failedToStart(Throwable cause) {
     RaftDispatchers.projections(system)
@@ -453,11 +497,15 @@ final class InstanceActor<O, E> {
     return backingOff(delay);
   }
 
-  /** Doubles with each failure, like the back-off of Pekko's {@code RestartSource}. */
+  /**
+   * Returns the delay before the next restart. The delay doubles with each failed run up to the
+   * configured maximum, like the back-off of Pekko's {@code RestartSource}.
+   */
   private Duration backoffAfter(int failedRuns) {
     var doubled = Math.scalb((double) restarts.minBackoff().toMillis(), failedRuns - 1);
     var bounded = Math.min(doubled, restarts.maxBackoff().toMillis());
-    // Differs between instances, and is the same in each run of a simulation.
+    // Derive the seed from the clock and the id, so that the jitter differs between instances but
+    // is reproducible in a simulation.
     var random = new SplittableRandom(SystemClock.of(system).nanoTime() + id.hashCode());
     return Duration.ofMillis(
         (long) (bounded * (1 + random.nextDouble() * restarts.randomFactor())));

@@ -6,21 +6,40 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides what the stored state of a projection asks of an instance. An operator does not address
- * an instance, which may be on any node or on none. The operator changes the stored state, and each
- * instance compares that state with an earlier one.
+ * Decides whether a projection instance must restart or wait, based on the projection's stored
+ * state. {@link InstanceActor} applies these rules to the state that it polls.
+ *
+ * <p>An operator cannot send a command to an instance directly, because the instance may be running
+ * on any node, or on none. The operator changes the stored state instead, for example by pausing
+ * the projection, and each instance compares the new state with the state in which it started. Such
+ * a change is called a <em>directive</em>.
+ *
+ * <p>A <em>build</em> consists of the offsets and rows of a projection since it was created or
+ * since a rebuild started. Dropping or rebuilding a projection leads to a higher build number.
  */
 final class InstanceDirectives {
-  /** Why an instance begins no run. It is then absent from the status of its node. */
+  /**
+   * The reason why an instance does not start a run. While an actor of the instance waits, its node
+   * omits it from the reports for the projection status.
+   */
   enum Wait {
-    /** A run would create the projection again, and process all envelopes a second time. */
+    /**
+     * The projection has been dropped. A run would create the projection again, and process all
+     * envelopes a second time.
+     */
     DROPPED("was dropped. When any of its instances starts again, all begin anew."),
-    /** The other actor of the instance follows the only live generation. */
+    /**
+     * The only current build belongs to the other of the instance's two actors (see {@link
+     * BuildSelector}), so this actor has no work until a rebuild starts.
+     */
     OTHER_LANE("waits for a rebuild."),
-    /** Its commits would be refused. */
+    /**
+     * The build is frozen, which means that it accepts no more envelopes so that a rebuild can
+     * replace it. The commits of a run would be rejected.
+     */
     FROZEN("leaves the old rows as they are, until the rebuild ends.");
 
-    /** For the log, after the id of the instance. */
+    /** The text that follows the id of the instance in the log message. */
     final String explanation;
 
     Wait(String explanation) {
@@ -31,9 +50,12 @@ final class InstanceDirectives {
   private InstanceDirectives() {}
 
   /**
-   * Whether an order has arrived since the instance last began: a rebuild, a rollback, a drop, a
-   * skip, a pause or a resumption. Resuming an instance that is not paused is an order too, which
-   * ends its back-off. So is a handover of slices, to the instance or from it.
+   * Returns true if a directive has been issued since the instance last started: a rebuild, a
+   * rollback, a drop, a skip, a pause or a resume. Resuming an instance that is not paused is also
+   * a directive, which cancels the instance's back-off. A handover of slices to or from the
+   * instance also requires a restart.
+   *
+   * @param begunIn the state in which the instance last started
    */
   static boolean requireRestart(ProjectionState begunIn, ProjectionState now, String key) {
     return buildNumberOf(now) > buildNumberOf(begunIn)
@@ -44,8 +66,10 @@ final class InstanceDirectives {
   }
 
   /**
-   * @param first the first state that the instance has read. An instance that was started after a
-   *     drop is meant to create the projection again
+   * Returns the reason why the instance must not start a run now, or empty if it may start.
+   *
+   * @param first the first state that the instance read. If the projection had already been dropped
+   *     in that state, the instance is meant to create it again and does not wait
    */
   static Optional<Wait> reasonToWait(
       ProjectionState first, ProjectionState now, String key, BuildSelector lane) {
@@ -60,9 +84,11 @@ final class InstanceDirectives {
   }
 
   /**
-   * Whether a state lacks a write that the instance knows of.
+   * Returns true if the state {@code now} is missing a write that the instance has already seen.
+   * This happens if the state was read from a replica that is behind, or if the write has been
+   * lost.
    *
-   * @param offsets that the instance has read or committed since it began
+   * @param offsets the offsets that the instance has read or committed since it last started
    */
   static boolean lacksWrites(
       ProjectionState begunIn, List<StoredOffset> offsets, ProjectionState now, String key) {

@@ -13,32 +13,46 @@ import java.util.Optional;
 import org.apache.pekko.projection.ProjectionId;
 
 /**
- * What an instance has achieved and how it has failed, over all its runs. The status shows it, and
- * the back-off depends on it. Only the {@link InstanceActor} uses it.
+ * Tracks the commits and failures of one projection instance across all its runs. A <em>run</em> is
+ * one execution of the instance, from a start until it stops or fails. The projection status shows
+ * this information, and the back-off before a restart depends on it.
+ *
+ * <p>Only the {@link InstanceActor} accesses an object of this class, so it is not thread-safe.
  */
 final class InstanceProgress {
-  /** What a run tells its actor. */
+  /** A notification that a run sends to its {@link InstanceActor}. */
   sealed interface Event {}
 
   /**
-   * @param offsets all that the run knows to be stored now
+   * Reports that the run has committed envelopes.
+   *
+   * @param envelopes the number of committed envelopes
+   * @param offsets all stored offsets that are known to the run after this commit
    */
   record Committed(int envelopes, List<StoredOffset> offsets) implements Event {}
 
   /**
-   * The handler has failed on an envelope, or the source can't deserialize an event.
+   * Reports that the handler has failed on an envelope, or that the source cannot deserialize an
+   * event.
    *
-   * @param place names the envelope, without its content
-   * @param offset by which an operator can skip it
-   * @param endsRun false if the envelope is tried again, or skipped
+   * @param place a description that identifies the envelope without revealing its content
+   * @param offset the offset with which an operator can skip the envelope
+   * @param endsRun true if the failure terminates the run, and false if the envelope is retried or
+   *     skipped
    */
   record EnvelopeFailed(Throwable cause, String place, String offset, boolean endsRun)
       implements Event {}
 
-  /** Work beside the events has failed, such as filling an index. The run goes on. */
+  /**
+   * Reports that background work of the run, such as filling an index, has failed. The run
+   * continues.
+   */
   record UpkeepFailed(Throwable cause) implements Event {}
 
-  /** A run that has nothing to do for so many polls has recovered from earlier failures. */
+  /**
+   * The number of polls that must find a run idle before the instance is considered to have
+   * recovered from earlier failures.
+   */
   private static final int IDLE_POLLS = 60;
 
   private final ProjectionId id;
@@ -49,15 +63,22 @@ final class InstanceProgress {
   private long committed;
   private int idlePolls;
 
-  /** Since the last commit. It counts each failed run, and each failure that a run has survived. */
+  /**
+   * The number of failures since the last commit or reset. It counts each failed run, and each
+   * failure on an envelope that was then retried or skipped.
+   */
   private int failures;
 
-  /** Since the last commit. */
+  /** The number of runs that have failed since the last commit or reset. */
   private int failedRuns;
 
   private Optional<Failure> lastFailure = Optional.empty();
 
-  /** Pekko's observers get the handler's own exception, so its place can't travel with it. */
+  /**
+   * The latest failure on a particular envelope, which is used to show where an exception occurred.
+   * The exception cannot be wrapped to carry this information, because Pekko's status observers
+   * receive the handler's original exception.
+   */
   private Optional<EnvelopeFailed> lastLocated = Optional.empty();
 
   InstanceProgress(ProjectionId id, ClusterClock clock) {
@@ -82,11 +103,13 @@ final class InstanceProgress {
         count(failure.cause());
       }
     } else if (event instanceof UpkeepFailed failure && failures == 0) {
-      show(failure.cause()); // It must not hide the failure of an event, which may need a skip.
+      // Shown only if no other failure is counted, so that it cannot hide a failing event that may
+      // have to be skipped.
+      show(failure.cause());
     }
   }
 
-  /** Returns how many runs in a row have failed. */
+  /** Records that a run has failed, and returns the number of consecutive failed runs. */
   int runFailed(Throwable cause) {
     count(cause);
     return ++failedRuns;
@@ -109,7 +132,7 @@ final class InstanceProgress {
                 located.map(EnvelopeFailed::offset)));
   }
 
-  /** A poll has found the run without an envelope. */
+  /** Records that a poll has found the run without pending envelopes. */
   void wasIdle() {
     if (++idlePolls >= IDLE_POLLS) {
       forgetFailures();
@@ -121,7 +144,7 @@ final class InstanceProgress {
     failedRuns = 0;
   }
 
-  /** The stored offsets as the latest run has last read or committed them. */
+  /** Returns the stored offsets as the latest run last read or committed them. */
   List<StoredOffset> offsets() {
     return offsets;
   }

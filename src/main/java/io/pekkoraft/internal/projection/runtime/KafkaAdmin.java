@@ -11,9 +11,11 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the broker of a consumer, with Kafka's {@code Admin}. Kafka is no dependency of this
- * library, so it uses reflection. Its methods block, and throw an {@link IllegalStateException} if
- * the broker refuses a request or does not answer in time.
+ * Queries the broker of a Kafka consumer through Kafka's {@code Admin} client, on behalf of {@link
+ * KafkaCheck}. This class uses reflection, because Kafka is not a dependency of this library.
+ *
+ * <p>The methods block, and throw an {@link IllegalStateException} if the broker rejects a request
+ * or does not respond in time.
  */
 final class KafkaAdmin {
   private static final String TIMEOUT_MILLIS = "15000";
@@ -28,7 +30,9 @@ final class KafkaAdmin {
   }
 
   /**
-   * @param settings the {@code ConsumerSettings} of Pekko's connector
+   * Creates an admin client with the connection properties of a consumer.
+   *
+   * @param settings the {@code ConsumerSettings} of Pekko's Kafka connector
    */
   KafkaAdmin(Object settings) {
     this.loader = settings.getClass().getClassLoader();
@@ -39,12 +43,15 @@ final class KafkaAdmin {
         new HashMap<Object, Object>((Map<?, ?>) ask(() -> get(complete, "getProperties")));
     properties.put("request.timeout.ms", TIMEOUT_MILLIS);
     properties.put("default.api.timeout.ms", TIMEOUT_MILLIS);
-    properties.remove("client.id"); // It must be unique in a JVM.
+    properties.remove("client.id"); // The client id must be unique within a JVM.
     this.group = String.valueOf(properties.get("group.id"));
     this.admin = ask(() -> api.getMethod("create", Map.class).invoke(null, properties));
   }
 
-  /** It asks no broker. */
+  /**
+   * Returns a property of the given {@code ConsumerSettings}, or null if it is not set. This method
+   * does not contact a broker.
+   */
   static @Nullable String property(Object settings, String name) {
     return (String)
         ask(
@@ -60,7 +67,10 @@ final class KafkaAdmin {
         });
   }
 
-  /** For each topic, a text that has its id from Kafka 3.1 on. A topic that is new has a new id. */
+  /**
+   * Returns a string that identifies each topic, by topic name. With Kafka 3.1 or later, the string
+   * contains the topic id, so it changes if a topic is deleted and created again.
+   */
   Map<String, String> topics() {
     var topics = new HashMap<String, String>();
     ask(() -> awaitMap(api.getMethod("listTopics").invoke(admin), "namesToListings"))
@@ -68,7 +78,7 @@ final class KafkaAdmin {
     return topics;
   }
 
-  /** The offset that the next record of a partition gets. */
+  /** Returns the end offset of a partition, which is the offset that its next record will have. */
   long endOf(String topic, int partition) {
     return ask(
         () -> {

@@ -15,37 +15,60 @@ import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Ends a run whose Kafka consumer would skip records. It does nothing for another source.
+ * Fails a {@link ProjectionRun} (one execution of a projection instance) whose Kafka consumer would
+ * skip records. The check does nothing if the projection has a different kind of source.
  *
- * <p>After a rebalance, a consumer goes on from where {@code auto.offset.reset} or its group says,
- * until its source has looked up the stored offsets. The offsets of the records do not show that
- * some were skipped, because transactions and compaction also leave gaps. Nor do they tell a replay
- * from a topic that has begun anew. So it looks at the consumer's settings, and asks the broker.
+ * <p>The offsets of the projection are stored in the event store, not in Kafka. After a rebalance,
+ * however, a consumer reads from the position that {@code auto.offset.reset} or the committed
+ * offsets of its consumer group specify, until its source has looked up the stored offsets. With
+ * {@code auto.offset.reset=latest}, for example, it would jump over unprocessed records.
  *
- * <p>Its methods block. The steps of a run call them one after the other.
+ * <p>The offsets of the records do not reveal that records were skipped, because transactions and
+ * compaction also leave gaps between offsets. Nor do they distinguish a redelivery from a topic
+ * that has been deleted and created again. This class therefore inspects the consumer's settings
+ * and queries the broker.
+ *
+ * <p>The methods block. The steps of a run call them sequentially.
  */
 final class KafkaCheck {
-  /** How often a provider may be wrapped in another. This also ends the search in a cycle. */
+  /**
+   * The maximum depth of nested source providers that is searched for the consumer settings. The
+   * limit also terminates the search if providers refer to each other in a cycle.
+   */
   private static final int MAX_DEPTH = 4;
 
-  /** How Pekko's provider names a partition in its offset. */
+  /**
+   * The format of a partition name in the offsets of Pekko's Kafka source provider: the topic, a
+   * hyphen, and the partition number.
+   */
   private static final Pattern PARTITION = Pattern.compile("([\\w.-]+)-(\\d{1,9})");
 
   private final Supplier<Optional<Object>> position;
   private final Runnable recordGap;
 
-  /** For each partition, the offset of the last record, also if that was a repetition. */
+  /**
+   * For each partition, the offset of the last record that the source has delivered, even if that
+   * record was a redelivery.
+   */
   private final Map<String, Long> delivered = new HashMap<>();
 
-  /** The identity that each topic has had when this run first saw it. */
+  /**
+   * For each topic, the identity that it had when this run first saw it: see {@link
+   * KafkaAdmin#topics}.
+   */
   private final Map<String, String> topics = new HashMap<>();
 
-  /** Null unless the source has the settings of a consumer. */
+  /**
+   * The client for the broker, or null if no Kafka consumer settings have been found in the source
+   * provider.
+   */
   private @Nullable KafkaAdmin admin;
 
   /**
-   * @param position the offset after which the run takes records
-   * @param recordGap stores that the projection has missed records
+   * Creates the check for one run.
+   *
+   * @param position supplies the offset after which the run accepts records
+   * @param recordGap records in the event store that the projection has missed records
    */
   KafkaCheck(Supplier<Optional<Object>> position, Runnable recordGap) {
     this.position = position;
@@ -56,13 +79,16 @@ final class KafkaCheck {
     return envelope.getClass().getName().equals("org.apache.kafka.clients.consumer.ConsumerRecord");
   }
 
-  /** Call it before the source is opened. */
+  /**
+   * Checks the settings of the provider's Kafka consumer, its consumer group, and the partitions
+   * for which offsets are stored. Call this method before the source is opened.
+   */
   void begin(Object provider) {
     var settings = settingsIn(provider, MAX_DEPTH).orElse(null);
     if (settings == null) {
       return;
     }
-    // Kafka's default is latest.
+    // An absent setting is rejected too, because Kafka's default is "latest".
     if (!"earliest".equalsIgnoreCase(KafkaAdmin.property(settings, "auto.offset.reset"))) {
       throw wrongSetting("auto.offset.reset", "earliest");
     } else if ("true".equalsIgnoreCase(KafkaAdmin.property(settings, "enable.auto.commit"))) {
@@ -77,7 +103,12 @@ final class KafkaCheck {
     requireProcessedRecords(positions());
   }
 
-  /** Call it before the position follows the envelope. */
+  /**
+   * Checks an envelope that the source has delivered. The first record of a partition, and any
+   * record whose offset does not increase, causes a check that the partition has not been
+   * re-created or truncated. Call this method before the run advances its position to the
+   * envelope's offset.
+   */
   void inspect(MergeableOffset<?> offset, Object envelope) {
     if (admin == null && isRecord(envelope)) {
       throw new IllegalArgumentException(
@@ -95,7 +126,14 @@ final class KafkaCheck {
     }
   }
 
-  /** The gap is stored, because nothing shows it when a new topic has outgrown the old one. */
+  /**
+   * Fails if a partition has been truncated to before its processed offset, or if its topic has
+   * been re-created. The method first records in the event store that the projection has missed
+   * records, because the loss can no longer be detected once the new partition has grown past the
+   * old offset.
+   *
+   * @param processedTo the offset of the last processed record, by partition name
+   */
   private void requireProcessedRecords(Map<String, Long> processedTo) {
     var existing = admin.topics();
     processedTo.forEach(
@@ -140,7 +178,11 @@ final class KafkaCheck {
     return numbers;
   }
 
-  /** Pekko's {@code KafkaSourceProvider} has no accessor for them. */
+  /**
+   * Searches the fields of a source provider, and of any providers nested in it, for Kafka's {@code
+   * ConsumerSettings}. Reflection is needed because Pekko's {@code KafkaSourceProvider} has no
+   * accessor for the settings.
+   */
   private static Optional<Object> settingsIn(Object owner, int depth) {
     if (owner.getClass().getSimpleName().equals("ConsumerSettings")) {
       return Optional.of(owner);

@@ -25,18 +25,22 @@ import org.slf4j.LoggerFactory;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The stored offsets as one run has last read or written them. Its next commit builds on these, and
- * is refused if another run has changed one.
+ * Tracks the offsets of one {@link ProjectionRun} (one execution of a projection instance): the
+ * stored offsets as the run last read or wrote them, and the latest offsets that its source has
+ * delivered. Each stored offset has a revision. The run's next commit is based on the known
+ * revisions, and the store rejects the commit if another run has changed one of its offsets in the
+ * meantime.
  *
- * <p>Thread-safe, by a monitor. The stream, its commits and the source's own threads each need an
- * answer at once, so messages would not do. It is held while the application's serializer runs, so
- * the {@link InstanceActor} never takes it.
+ * <p>A source with a {@link MergeableOffset}, such as Kafka's, has a separate offset for each
+ * partition, and partitions move between the instances while they are running. After such a
+ * rebalance, the source may deliver a partition from its beginning, or from an offset that the
+ * source read before another instance advanced it. The store would accept commits for those
+ * envelopes, because this run has the latest revision. The run therefore keeps a position for each
+ * partition, and drops envelopes that are not beyond that position.
  *
- * <p>A source with a {@link MergeableOffset}, such as Kafka's, has an offset for each partition,
- * and its partitions move between the instances while these run. After such a rebalance, it may
- * deliver a partition from its beginning, or from an offset that it was given before another
- * instance went on. The store would accept those envelopes, because this run knows the latest
- * revision. So the run keeps a position for each partition, and drops what is not beyond it.
+ * <p>This class is thread-safe. It uses a monitor instead of an actor, because the stream, its
+ * commits and the source's own threads all need synchronous results. The monitor is held while the
+ * application's serializer runs, so the {@link InstanceActor} never acquires it.
  */
 final class KnownOffsets {
   private static final Logger LOG = LoggerFactory.getLogger(KnownOffsets.class);
@@ -56,21 +60,29 @@ final class KnownOffsets {
   private final Map<Name, StoredOffset> stored = new LinkedHashMap<>();
 
   /**
-   * The latest offsets that the source has delivered. A source may ask for the offset again, as
-   * Kafka's does after a rebalance. It must then continue behind these, or a view would get the
-   * buffered envelopes twice.
+   * The latest offsets that the source has delivered, which may not be committed yet. A source may
+   * request its start offset again, as Kafka's source does after a rebalance. The source must then
+   * continue after these offsets, because otherwise a view would receive the buffered envelopes
+   * twice.
    */
   private final Map<Name, Object> received = new LinkedHashMap<>();
 
-  /** The highest revisions that were read from the store. Reads may overtake each other. */
+  /**
+   * The highest revision of each offset that has been read from the store. Reads may complete out
+   * of order, so a result with a lower revision is ignored.
+   */
   private final Map<Name, Long> revisionsRead = new HashMap<>();
 
-  /** The partitions whose last envelope was dropped, so that each replay is logged once. */
+  /**
+   * The partitions whose last envelope was dropped as a redelivery. The set ensures that each
+   * series of redeliveries is logged only once.
+   */
   private final Set<Name> replaying = new HashSet<>();
 
   /**
-   * For each partition, the latest ranges of offsets that the source has jumped over, as after a
-   * compaction: from the exclusive end of a range to its exclusive start.
+   * For each partition, the most recent ranges of offsets that the source has jumped over, for
+   * example because of compaction. The inner map has the exclusive end of a range as its key, and
+   * the exclusive start as its value.
    */
   private final Map<Name, TreeMap<Long, Long>> jumps = new HashMap<>();
 
@@ -79,8 +91,11 @@ final class KnownOffsets {
   private @Nullable Delivery lastDelivery;
 
   /**
-   * @param isExact false if an envelope may be processed again. A partition can then move to
-   *     another instance without restarting either
+   * Creates the offsets of a run, which are serialized by the given store.
+   *
+   * @param key the key of the instance's {@code ProjectionId}
+   * @param isExact false if an envelope may be processed more than once. A partition can then move
+   *     to another instance without restarting either instance
    */
   KnownOffsets(PluginStore store, String key, boolean isExact) {
     this(
@@ -107,10 +122,11 @@ final class KnownOffsets {
   }
 
   /**
-   * Catches up with the partitions that this run may be about to take over, or to get back.
+   * Updates the offsets of partitions from the stored state. Other instances may have advanced the
+   * partitions that this run is about to take over or to get back in a rebalance.
    *
-   * @throws IllegalStateException if an operator has set an offset, from which the source may not
-   *     continue by itself
+   * @throws IllegalStateException if an operator has set the offset of a partition. The run must
+   *     then restart, because the source might not continue from the new offset by itself
    */
   synchronized void learnPartitions(ProjectionState state) {
     for (var offset : state.offsets()) {
@@ -132,8 +148,12 @@ final class KnownOffsets {
   }
 
   /**
-   * Envelopes that wait for their commit may be among those that another run has committed. The old
-   * revision must then stay, so that the store refuses them.
+   * Returns true if this run may replace its known offset of a partition with an offset that
+   * another run has stored.
+   *
+   * <p>Envelopes that are waiting for their commit in this run may be among those that the other
+   * run has already committed. Unless envelopes may be processed more than once, the run must then
+   * keep the old revision, so that the store rejects their commit.
    */
   private boolean mayAdopt(Name name, @Nullable Object offset) {
     var last = received.get(name);
@@ -152,14 +172,17 @@ final class KnownOffsets {
     stored.put(Name.of(offset), offset);
   }
 
-  /** For an offset without partitions. */
+  /** Records the offset of an envelope from a source that has no partitions. */
   synchronized void receive(Object offset) {
     received.put(own, offset);
   }
 
   /**
-   * @return false if the envelope is a repetition, which must be dropped
-   * @throws IllegalStateException if it is neither clearly new nor clearly a repetition
+   * Records the offset of an envelope from a source that has partitions.
+   *
+   * @return true if the envelope is new, and false if it is a redelivery that must be dropped
+   * @throws IllegalStateException if the envelope is neither clearly new nor clearly a redelivery,
+   *     because its offset has advanced in one partition and moved backwards in another
    */
   synchronized boolean receive(MergeableOffset<?> offset, Object envelope) {
     var entries = entriesOf(offset);
@@ -203,8 +226,8 @@ final class KnownOffsets {
   }
 
   /**
-   * Whether the source has jumped over this offset earlier in the run. Its envelope is then no
-   * repetition, and to drop it would lose it.
+   * Returns true if the source has jumped over this offset earlier in the run. The envelope has
+   * then arrived out of order and is not a redelivery, so dropping it would lose it.
    */
   synchronized boolean wasOvertaken(MergeableOffset<?> offset) {
     for (var entry : entriesOf(offset).entrySet()) {
@@ -220,8 +243,9 @@ final class KnownOffsets {
   }
 
   /**
-   * A source that splits a record gives its parts the same offset. They must not be dropped as
-   * repetitions. {@link SourceOrder} decides whether the projection can take them.
+   * Returns true if the envelope is another part of the record that was delivered last. A source
+   * that splits a record gives all parts the same offset, and these parts must not be dropped as
+   * redeliveries. {@link SourceOrder} decides whether the projection can accept them.
    */
   private boolean isFurtherPart(Map<Name, Object> offsets, Object envelope) {
     return lastDelivery != null
@@ -237,7 +261,10 @@ final class KnownOffsets {
         && next.longValue() <= last.longValue();
   }
 
-  /** Only numbers can be compared. */
+  /**
+   * Returns true if both offsets are numbers and the first is lower than the second. Offsets of
+   * other types cannot be compared.
+   */
   private static boolean isBefore(@Nullable Object one, @Nullable Object other) {
     return one instanceof Number first
         && other instanceof Number second
@@ -252,8 +279,12 @@ final class KnownOffsets {
     return storedOrInitial(name).value().map(decoder).orElse(null);
   }
 
-  /** The offset after which the source continues. */
-  @SuppressWarnings("unchecked") // The application reads the type that it has stored.
+  /**
+   * Returns the offset after which the source must continue: the latest delivered offset if there
+   * is one, and otherwise the stored offset. The offsets of partitions are combined into a {@link
+   * MergeableOffset}.
+   */
+  @SuppressWarnings("unchecked") // The application reads the same offset type that it has stored.
   synchronized <O> Optional<O> latest() {
     var values = new LinkedHashMap<Name, Object>();
     stored.forEach(
@@ -270,7 +301,12 @@ final class KnownOffsets {
                 scala.collection.immutable.Map.from(CollectionConverters.asScala(partitions))));
   }
 
-  /** What a run stores when it has processed the envelopes with these offsets. */
+  /**
+   * Returns the offset records that a run must commit after it has processed the envelopes with the
+   * given offsets.
+   *
+   * @param run the number that identifies the run
+   */
   synchronized List<StoredOffset> after(Stream<Object> offsets, long run) {
     var latest = new LinkedHashMap<Name, Object>();
     offsets.forEach(offset -> latest.putAll(entriesOf(offset)));
@@ -286,7 +322,10 @@ final class KnownOffsets {
     return next;
   }
 
-  /** What makes the instance begin with the first envelope. */
+  /**
+   * Returns the offset records that an operator must commit to clear the offsets, so that the
+   * instance starts again with the first envelope.
+   */
   synchronized List<StoredOffset> cleared() {
     var usesPartitions = storedOrInitial(own).value().isEmpty();
     return Stream.concat(Stream.of(own), stored.keySet().stream().filter(it -> usesPartitions))

@@ -12,14 +12,17 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes an element on only after the upstream stages have had the chance to emit the next one.
+ * A stream stage that holds each element back until the upstream stages have had a chance to emit
+ * the next element. A {@link ProjectionRun} places this stage between the source and the handler of
+ * a projection.
  *
- * <p>If a source splits an event, {@link SourceOrder} notices that at the second part. By then the
- * first part could be committed, and the second would be lost. With this stage, the first part is
- * still here when the run stops, and is dropped.
+ * <p>If the application's source splits an event into two envelopes with the same offset, {@link
+ * SourceOrder} detects this only at the second envelope, and stops the run. By then, the offset of
+ * the first envelope could have been committed, and the second envelope would be lost after the
+ * restart. With this stage, the first envelope is still held when the run stops, and is dropped.
  *
- * <p>No timer is involved. The stage sends itself a callback, which the stream runs as soon as it
- * has no synchronous work left.
+ * <p>The stage does not use a timer. It sends itself an asynchronous callback, which the stream
+ * runs as soon as it has no synchronous work left.
  */
 final class Lookahead<T> extends GraphStage<FlowShape<T, T>> {
   private final FlowShape<T, T> shape =
@@ -53,7 +56,8 @@ final class Lookahead<T> extends GraphStage<FlowShape<T, T>> {
           new AbstractInOutHandler() {
             @Override
             public void onPush() {
-              // While an element is held, the stage pulls only if downstream has demand.
+              // Pushing the held element is safe, because while an element is held, the stage pulls
+              // only if downstream has demand.
               if (held != null) {
                 push(shape.out(), held);
               }
@@ -93,7 +97,10 @@ final class Lookahead<T> extends GraphStage<FlowShape<T, T>> {
       }
     }
 
-    /** If the element is no longer the held one, its successor gets a callback of its own. */
+    /**
+     * Emits the element if it is still being held. If a later element has replaced it in the
+     * meantime, {@code proceed} schedules a separate callback for that later element.
+     */
     private void release(T element) {
       isReleasePending = false;
       if (element == held) {

@@ -17,14 +17,28 @@ import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Flow;
 import org.apache.pekko.stream.javadsl.FlowWithContext;
 
-/** How a kind of projection passes envelopes to its handler, and when it stores their offsets. */
+/**
+ * Defines how one kind of projection passes envelopes to its handler, and when it stores their
+ * offsets. There are strategies for handlers with external effects ({@link HandlerProcessing}), for
+ * flows ({@link #ofFlow}), and for views, whose rows are committed to the event store together with
+ * the offset ({@link ViewProcessing}).
+ *
+ * <p>Each {@link ProjectionRun} (one execution of a projection instance) calls {@link #create} to
+ * obtain its own handler and stream stages.
+ */
 public abstract class ProcessingStrategy<E> {
-  /** The handler and the stages of one run. */
+  /** The handler and the stream stages that a strategy has created for one run. */
   interface Started<E> {
-    /** Emits an element for each commit, or for each envelope of a view. */
+    /**
+     * Returns the flow that processes the envelopes and stores their offsets. The flow emits one
+     * element for each commit or, in a projection with a view, for each envelope.
+     */
     Flow<ReceivedEnvelope<E>, Done, NotUsed> flow();
 
-    /** The attributes for the queries inside the source. */
+    /**
+     * Returns the stream attributes to add to the application's source, where the event store's
+     * queries can read them.
+     */
     default Attributes sourceAttributes() {
       return Attributes.none();
     }
@@ -37,15 +51,21 @@ public abstract class ProcessingStrategy<E> {
       return CompletableFuture.completedStage(Done.done());
     }
 
-    /** Gets the stored state regularly once it has started, but not until its result is done. */
+    /**
+     * Receives the projection's stored state periodically after the handler has started, so that
+     * the strategy can do background work such as filling an index. The method is not called again
+     * until the returned stage has completed.
+     */
     default CompletionStage<Done> observe(ProjectionState state) {
       return CompletableFuture.completedStage(Done.done());
     }
   }
 
   /**
-   * A mistake that only another release can mend, so the instance does not restart. If the factory
-   * threw it, Pekko's {@code ShardedDaemonProcess} would call that again several times a second.
+   * Signals a configuration error that only a new release of the application can fix, so the
+   * instance is not restarted. The run throws this exception instead of the projection's factory
+   * method, because Pekko's {@code ShardedDaemonProcess} would call a failing factory again several
+   * times per second.
    */
   static final class Misconfigured extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
@@ -58,7 +78,10 @@ public abstract class ProcessingStrategy<E> {
   ProcessingStrategy() {}
 
   /**
-   * @throws Misconfigured if it can't run under this id
+   * Checks that this strategy can run under the given projection id.
+   *
+   * @throws Misconfigured if it cannot, for example because the name of the projection differs from
+   *     the name of its view
    */
   void check(ProjectionId id) {}
 
@@ -68,28 +91,34 @@ public abstract class ProcessingStrategy<E> {
     return Guarantee.AT_LEAST_ONCE;
   }
 
-  /** Whether an envelope may take effect twice. */
+  /** Returns true if an envelope may take effect more than once. */
   final boolean mayRepeat() {
     return guarantee() == Guarantee.AT_LEAST_ONCE;
   }
 
-  /** The ids of the view's indexes; empty without a view. */
+  /**
+   * Returns the ids of the view's secondary indexes, or an empty {@code Optional} if the projection
+   * has no view.
+   */
   Optional<List<String>> indexes() {
     return Optional.empty();
   }
 
-  /** The version of the view and the shape of its rows. */
+  /**
+   * Returns the version of the view and a hash of the structure of its rows, as this release of the
+   * application declares them. Returns {@code Release.NONE} if the projection has no view.
+   */
   Release release() {
     return Release.NONE;
   }
 
-  /** Of the view. */
+  /** Returns the tables of the view, or an empty list if the projection has no view. */
   List<Table> tables() {
     return List.of();
   }
 
-  /** At least once, with a flow as the handler. */
-  @SuppressWarnings("unchecked") // The flow can only pass on the contexts that it has got.
+  /** Returns the strategy for an at-least-once projection whose handler is a flow. */
+  @SuppressWarnings("unchecked") // The flow can emit only the contexts that it has received.
   public static <E> ProcessingStrategy<E> ofFlow(
       FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
     return new ProcessingStrategy<>() {

@@ -16,10 +16,11 @@ import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.DurationConverters;
 
 /**
- * What the builder of a projection has set. The rest comes from the settings under {@code
- * pekko.projection}.
+ * The options that the application has set on a projection through its builder methods. An option
+ * that is empty falls back to the settings under {@code pekko.projection}.
  *
- * @param batch the envelopes that share a stored offset, or a group
+ * @param batch the maximum number of envelopes, and the maximum time, that are collected before an
+ *     offset is stored or, in a grouped projection, before a group is passed to the handler
  */
 record ProjectionOptions<E>(
     StatusObserver<E> observer,
@@ -43,7 +44,11 @@ record ProjectionOptions<E>(
     }
 
     /**
-     * @param isUrgent whether an element waits for no others, as the offset of a skip
+     * Returns a flow that collects elements into batches, which are limited by the number of
+     * envelopes and the duration.
+     *
+     * @param isUrgent returns true for an element that must not wait for further elements, such as
+     *     a skipped envelope whose offset should be stored immediately
      */
     <T> Flow<T, List<T>, NotUsed> flow(Predicate<T> isUrgent) {
       return envelopes == 1
@@ -58,7 +63,11 @@ record ProjectionOptions<E>(
         NoopStatusObserver.getInstance(), Optional.empty(), Optional.empty(), Optional.empty());
   }
 
-  /** Projection 1.0.0 drops {@code max-restarts} when it reads the settings. */
+  /**
+   * Returns the restart settings of the projection. The default for {@code max-restarts} is read
+   * directly from the configuration, because Pekko Projection 1.0.0 drops that value when it reads
+   * its settings.
+   */
   RestartSettings restarts(ActorSystem<?> system) {
     var max = system.settings().config().getInt("pekko.projection.restart-backoff.max-restarts");
     return restarts.orElseGet(

@@ -60,22 +60,32 @@ import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * One run of a projection instance, from a start until it stops or fails. It is a straight
- * sequence, and the {@link InstanceActor} decides what follows it:
+ * One run of a projection instance, from its start until it stops or fails. An instance is the part
+ * of a projection that has one {@code ProjectionId}. Its {@link InstanceActor} creates a new run
+ * for each start or restart, and decides what happens after the run has finished.
+ *
+ * <p>A run performs these steps in order:
  *
  * <ol>
- *   <li>It registers in the store, and stores the initial offset of a new instance.
+ *   <li>It registers in the event store, and stores the initial offset if the instance is new.
  *   <li>It starts the handler.
  *   <li>It opens the source at the stored offset, and streams the envelopes through the {@link
  *       ProcessingStrategy}.
  *   <li>When the stream has drained and the handler's last call has returned, it stops the handler.
  * </ol>
  *
- * <p>The failure of a stream overtakes the elements that later stages hold, such as an open group.
- * So a stage that fails only completes the stream, which then drains, and the run fails afterwards.
+ * <p>A run belongs to one <em>build</em>, that is, to the offsets and rows that the projection has
+ * had since it was created or since a rebuild started. It also records in the store which
+ * <em>feeds</em> its source reads. A feed is the ordered sequence of entries that a query reads,
+ * such as all events with one tag.
+ *
+ * <p>In Pekko Streams, a failure overtakes the elements that later stages have buffered, such as an
+ * incomplete group of envelopes. To avoid dropping those elements, the run turns the failure of a
+ * stage into a normal completion, lets the stream drain, and fails afterwards.
  *
  * <p>The stream and all steps run on {@link #executor}, because they call the application's code.
- * {@link RunState} lists the states, and says which thread changes them. Thread-safe.
+ * {@link RunState} lists the states of a run and the threads that change them. This class is
+ * thread-safe.
  */
 final class ProjectionRun<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(ProjectionRun.class);
@@ -90,7 +100,7 @@ final class ProjectionRun<O, E> {
   final EnvelopeTracker<O, E> intake;
   final RunSkips skips;
 
-  /** For the application's code, which may block. */
+  /** The executor that runs the application's code, which may block. */
   final ExecutionContextExecutor executor;
 
   private final StoreProjection<O, E> projection;
@@ -105,22 +115,32 @@ final class ProjectionRun<O, E> {
   private final DroppedEntries dropped;
 
   /**
-   * A shared switch would end the streams in an order that differs in the replay of a simulation.
+   * The kill switches of the run's active streams. Each stream has its own switch, because a shared
+   * switch would complete the streams in an order that differs when a simulation is replayed.
    */
   private final Queue<KillSwitch> streams = new ConcurrentLinkedQueue<>();
 
   private final RunState<E> runState = new RunState<>();
 
-  /** The stream leaves it here for the end of the run. See {@link #awaited}. */
+  /**
+   * The result of the latest call of the handler, for which the run waits before it stops the
+   * handler. See {@link #awaited}.
+   */
   private final AtomicReference<CompletionStage<?>> lastCall =
       new AtomicReference<>(CompletableFuture.completedStage(Done.done()));
 
-  /** The write that marks the projection as incomplete. See {@link #verifyOrder}. */
+  /**
+   * The write that marks the projection as incomplete after an event may have been lost. The stage
+   * is already complete if there has been no such write. See {@link #verifyOrder}.
+   */
   private volatile CompletionStage<?> lossRecorded = CompletableFuture.completedStage(Done.done());
 
   /**
-   * @param begunIn the result of a linearizable read
-   * @param events must not block
+   * Creates a run that has not started yet.
+   *
+   * @param begunIn the stored state of the build in which the run starts. It must come from a
+   *     linearizable read
+   * @param events receives the run's reports of commits and failures. It must not block
    */
   ProjectionRun(
       ActorSystem<?> system,
@@ -162,18 +182,23 @@ final class ProjectionRun<O, E> {
     this.executor = RaftDispatchers.projections(system);
   }
 
-  // The sequence
+  // The steps of a run, from start to finish
 
-  /** Returns at once. The result completes when the run has ended, and fails if the run has. */
+  /**
+   * Starts the run without blocking. The returned stage completes when the run has finished, and
+   * fails if the run has failed.
+   */
   CompletionStage<Done> start() {
     return onExecutor(
         () -> stream(false).to(Sink.ignore()).addAttributes(ownDispatcher()).run(system));
   }
 
   /**
-   * The run as a stream, which may be run once. Its value completes when the run has ended.
+   * Starts the run's first steps and returns the rest of the run as a stream, which may be
+   * materialized only once. The materialized value completes when the run has finished.
    *
-   * @param isStepwise whether a test wants to see each envelope's commit
+   * @param isStepwise true if a view must commit its envelopes one by one, so that a test can
+   *     observe each commit
    */
   Source<Done, CompletionStage<Done>> stream(boolean isStepwise) {
     var opened = onExecutor(() -> begin(isStepwise));
@@ -222,7 +247,11 @@ final class ProjectionRun<O, E> {
         source.acceptsGap());
   }
 
-  /** One feed at a time, because the check of one may store a gap that covers the next. */
+  /**
+   * Checks that the instance may start to read the given feeds, which it may not if it would miss
+   * deleted events. The feeds are checked one at a time, because the check of one feed may record
+   * an accepted gap that also covers the next feed.
+   */
   private CompletionStage<Done> admit(List<Feed> feeds) {
     var admitted = CompletableFuture.completedStage(Done.done());
     for (var feed : feeds) {
@@ -245,8 +274,10 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * The slices that the store has given to a query. If it has moved any, the offset from which the
-   * source has begun is outdated, and another run must follow.
+   * Records the feeds of a query in the store, and returns the slice ranges of those feeds that
+   * this instance owns. The stage fails with {@code Interrupted} if the stored state requires a
+   * restart. For example, if slices have moved between instances, the offset from which the source
+   * was opened is outdated, and a new run must open the source again.
    */
   private CompletionStage<List<Share>> sharesOf(List<Feed> query) {
     sources.add(query);
@@ -265,9 +296,13 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * An empty answer is stored too, because the former offset table may be gone at the next start.
+   * Asks the application for the initial offset and stores it, if the instance is new and the
+   * source provides an initial offset. The offset typically comes from the offset table of a
+   * previous journal. If the application returns no offset, that result is stored too, because the
+   * table may no longer exist at the next start.
    *
-   * @return the failure to get the offset, if {@link #postponeIfSlicesMayMove} has postponed it
+   * @return the failure to obtain the offset if {@link #postponeIfSlicesMayMove} has postponed that
+   *     failure, or empty otherwise
    */
   private CompletionStage<Optional<Throwable>> storeInitialOffset() {
     var isNew = begunIn.offsets().isEmpty() && begunIn.header().origin() != Origin.REBUILT;
@@ -289,8 +324,12 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * An instance that takes over slices needs no initial offset, and the former offset table may be
-   * long gone. A handover ends the run, so the failure matters only if an envelope arrives first.
+   * Handles a failure to obtain the initial offset. If no instance owns slices, the returned stage
+   * fails. Otherwise it completes with the failure, which is thrown later if an envelope arrives.
+   *
+   * <p>The failure is postponed because an instance that takes over slices from another instance
+   * needs no initial offset, and the offset table of the previous journal may have been removed
+   * long ago. Such a handover interrupts the run before it receives an envelope.
    */
   private CompletionStage<Optional<Throwable>> postponeIfSlicesMayMove(Throwable failure) {
     return stored
@@ -304,7 +343,10 @@ final class ProjectionRun<O, E> {
             });
   }
 
-  /** A view lacks the events before the offset, and its status must say so. */
+  /**
+   * Stores the initial offset. A view does not contain the events before that offset, so for a view
+   * the offset is also recorded as a skip, which makes the status report the view as incomplete.
+   */
   private CompletionStage<Done> saveInitial(O offset) {
     if (processing.indexes().isPresent() && !Offset.noOffset().equals(offset)) {
       skips.addMove(offset);
@@ -358,7 +400,11 @@ final class ProjectionRun<O, E> {
             executor);
   }
 
-  /** Of the run's own generation, which need not be the served one. */
+  /**
+   * Reads the stored state of this run's build, which may be the build that a rebuild is filling
+   * rather than the served build. The stage fails with {@code Interrupted} if the build has been
+   * discarded.
+   */
   private CompletionStage<ProjectionState> readState() {
     return stored
         .state(Optional.of(id.key()))
@@ -399,11 +445,15 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * The offsets of partitions are not verified. Kafka's source also refuses those of partitions
-   * that it keeps, whose records would then be lost. If a partition has really moved, the store
-   * lets only one of two instances commit a record.
+   * Verifies an envelope and, if it passes, records it as pending. Returns false if the source's
+   * {@code verifyOffset} rejects the offset, in which case the envelope is dropped.
+   *
+   * <p>The source is not asked to verify a {@code MergeableOffset}, which holds the offsets of
+   * partitions. Kafka's source also rejects offsets of partitions that are still assigned to it, so
+   * those records would be lost. If a partition really has moved to another instance, the store
+   * lets only one of the two instances commit a record.
    */
-  @SuppressWarnings("unchecked") // The source has extracted the offset.
+  @SuppressWarnings("unchecked") // The source extracted the offset, so its type is O.
   private boolean isVerified(ReceivedEnvelope<E> received) {
     var offset = received.offset();
     if (offset instanceof MergeableOffset) {
@@ -416,13 +466,18 @@ final class ProjectionRun<O, E> {
       return false;
     } else {
       verifyOrder(() -> order.verify(received));
-      intake.accept(received); // First, or DroppedEntries could take the offset for processed.
+      // Mark the envelope as pending before recording its offset. Otherwise DroppedEntries could
+      // treat the offset as processed.
+      intake.accept(received);
       offsets.receive(offset);
     }
     return true;
   }
 
-  /** Runs a check of {@link #order}. A violation stops the run, and is thrown again. */
+  /**
+   * Runs a check of the envelope order (see {@link #order}). If the check throws a violation, this
+   * method stops the run and rethrows the violation.
+   */
   void verifyOrder(Runnable check) {
     try {
       check.run();
@@ -440,7 +495,10 @@ final class ProjectionRun<O, E> {
     return violation;
   }
 
-  /** The next run would not see the loss, so this write outlasts an outage of the store. */
+  /**
+   * Records in the store that the projection has missed events. The write is retried for as long as
+   * the store is unavailable, because the next run would not detect the loss again.
+   */
   private CompletionStage<Done> recordLoss() {
     return gaps.recordMissed()
         .exceptionallyCompose(
@@ -457,7 +515,8 @@ final class ProjectionRun<O, E> {
 
   private CompletionStage<Done> end(CompletionStage<?> opened, @Nullable Throwable streamFailure) {
     stop();
-    // Scala's futures box an Error, whose text the operator would then not see.
+    // Prefer the recorded failure to the stream's failure, because a Scala future wraps an Error in
+    // another exception, which would hide the Error's message from the operator.
     var cause =
         runState
             .failure()
@@ -486,7 +545,7 @@ final class ProjectionRun<O, E> {
             executor);
   }
 
-  /** A handler that has failed to start is stopped too. */
+  /** Stops the handler if it has been created, even if it failed to start. */
   private CompletionStage<Done> stopHandler() {
     return runState.handler().isPresent()
         ? runState.handler().get().stop()
@@ -497,11 +556,12 @@ final class ProjectionRun<O, E> {
     return stage.handle((result, cause) -> Done.done());
   }
 
-  // For the actor. None of these blocks.
+  // Methods for the InstanceActor. None of them blocks.
 
   /**
-   * Passes a newer stored state on. The result completes when the work for it is done. A failure of
-   * that work does not end the run, and the next state repeats the work.
+   * Passes a newer stored state to the run's background work, such as filling a new index. The
+   * returned future completes when the work for this state is done. A failure of the work does not
+   * fail the run, and the work is retried with the next state.
    */
   CompletableFuture<?> observe(ProjectionState state) {
     return runState.phase() == RunState.Phase.STREAMING && !isStopping()
@@ -521,7 +581,10 @@ final class ProjectionRun<O, E> {
     return Done.done();
   }
 
-  /** Takes no further envelope, and stores the offset of those that are processed. */
+  /**
+   * Starts a graceful stop. The run accepts no further envelopes, and stores the offset of the
+   * envelopes that it has already processed.
+   */
   void stop() {
     if (runState.stop()) {
       dropped.stop();
@@ -529,7 +592,7 @@ final class ProjectionRun<O, E> {
     streams.forEach(KillSwitch::shutdown);
   }
 
-  /** Completes its stream when the run stops. */
+  /** Returns a flow that passes elements through, and completes when the run stops. */
   <T> Flow<T, T, NotUsed> untilStopped() {
     return Flow.<T>create()
         .viaMat(KillSwitches.single(), Keep.right())
@@ -545,7 +608,9 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Whether the run's stream was killed. A handler or a source may fail with the same exceptions.
+   * Returns true if {@code cause} means that the run's own stream was terminated abruptly. A
+   * handler or a source may fail with the same exception types, so a failure that the run has
+   * recorded from one of them does not count.
    */
   boolean isOwnAbruptEnd(Throwable cause) {
     return !runState.failure().equals(Optional.of(cause))
@@ -553,7 +618,7 @@ final class ProjectionRun<O, E> {
             || cause instanceof AbruptTerminationException);
   }
 
-  // For the processing
+  // Methods for the ProcessingStrategy
 
   InstanceRun instance() {
     return runState.instance();
@@ -564,14 +629,15 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * No row or offset may change before it completes, because the store may refuse the sources, and
-   * {@link DroppedEntries} may be moving the offset. Its callbacks run on the executor.
+   * Returns a stage that completes when the run may commit. No row or offset may change earlier,
+   * because the store may still reject the feeds that the source reads, and {@link DroppedEntries}
+   * may be advancing the stored offset. Callbacks on the stage run on the run's executor.
    */
   CompletionStage<?> sourcesRecorded() {
     return backOnExecutor(sources.recorded().thenCompose(feeds -> dropped.saved()));
   }
 
-  /** Stores the offset behind some envelopes. */
+  /** Stores the offset that marks the given envelopes as processed, and reports the progress. */
   CompletionStage<Done> saveAfter(List<ReceivedEnvelope<E>> processed) {
     var last = processed.get(processed.size() - 1);
     return sourcesRecorded()
@@ -585,19 +651,25 @@ final class ProjectionRun<O, E> {
             executor);
   }
 
-  /** Stores an offset that no envelope has. If that fails, the run does. */
+  /** Stores an offset that does not belong to an envelope. If the write fails, the run fails. */
   CompletionStage<Done> saveOffset(Object offset) {
     return failingRun(
         backOnExecutor(sources.recorded()).thenCompose(recorded -> save(Stream.of(offset))));
   }
 
-  /** See {@link SourceTrial}. It fails if the source takes another type of offset. */
+  /**
+   * Checks with a {@link SourceTrial} that the source currently delivers no envelope after the
+   * given offset. The check fails if the source expects another type of offset.
+   */
   @SuppressWarnings("unchecked")
   CompletionStage<Boolean> deliversNothingAfter(Object offset) {
     return new SourceTrial<>(this, (O) offset).deliversNothing(source);
   }
 
-  /** Stores an offset, with the skips that it passes. */
+  /**
+   * Stores the offsets of processed envelopes. The same commit records the skipped envelopes that
+   * these offsets pass.
+   */
   CompletionStage<Done> save(Stream<Object> processed) {
     var passed = processed.toList();
     var next = offsetsToCommit(passed);
@@ -614,9 +686,11 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * What a commit stores for the envelopes with these offsets.
+   * Returns the offset records that a commit must store to mark the envelopes with the given
+   * offsets as processed.
    *
-   * @throws Interrupted if {@link #order} has found since that the commit could lose an event
+   * @throws Interrupted if {@link #order} has meanwhile detected that the commit could lose an
+   *     event
    */
   List<StoredOffset> offsetsToCommit(List<Object> processed) {
     if (!processed.isEmpty() && !order.tryCommit(processed.get(processed.size() - 1))) {
@@ -625,7 +699,10 @@ final class ProjectionRun<O, E> {
     return offsets.after(processed.stream(), instance().registration().run());
   }
 
-  /** The offset behind these envelopes is stored. */
+  /**
+   * Records that the offsets of the given envelopes have been stored, and reports the progress to
+   * the instance's actor.
+   */
   void committed(List<ReceivedEnvelope<E>> envelopes) {
     if (!envelopes.isEmpty()) {
       intake.committedUpTo(envelopes.get(envelopes.size() - 1));
@@ -642,15 +719,19 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * Makes the end of the run wait for a call of the handler. The stream alone would not: if storing
-   * an offset fails, it ends while the handler is busy with a later envelope.
+   * Makes the run wait for the given handler call before it stops the handler, and returns the
+   * call. Waiting for the stream is not enough: if storing an offset fails, the stream terminates
+   * while the handler may still be processing a later envelope.
    */
   <T> CompletionStage<T> awaited(CompletionStage<T> call) {
     lastCall.set(call);
     return call;
   }
 
-  /** Completes on the executor after a delay, or fails as soon as the run stops. */
+  /**
+   * Returns a stage that completes on the run's executor after the delay, or fails with {@code
+   * Interrupted} as soon as the run stops.
+   */
   CompletionStage<Done> pause(Duration delay) {
     return Source.single(Done.done())
         .initialDelay(delay)
@@ -664,9 +745,10 @@ final class ProjectionRun<O, E> {
   }
 
   /**
-   * For a stage that another thread may complete. If the application's code followed on that
-   * thread, it could block the store or the entities. A stage that is complete costs no switch of
-   * threads, so call this on the executor.
+   * Returns a stage with the same result as {@code stage} whose callbacks run on the run's
+   * executor. Without this, the application's code could run on the thread that completes {@code
+   * stage}, and block the store or the entities. A stage that is already complete is returned
+   * without a thread switch, so this method must itself be called on the executor.
    */
   <T> CompletionStage<T> backOnExecutor(CompletionStage<T> stage) {
     var future = stage.toCompletableFuture();
@@ -677,7 +759,10 @@ final class ProjectionRun<O, E> {
     return CompletableFuture.completedStage(work).thenComposeAsync(Supplier::get, executor);
   }
 
-  /** Completes the stream in place of failing it. The run fails when the stream has drained. */
+  /**
+   * Returns a flow that turns an upstream failure into a normal completion. The flow records the
+   * failure, and the run fails with it after the stream has drained.
+   */
   <T> Flow<T, T, NotUsed> endingOnFailure() {
     return Flow.<T>create()
         .recoverWithRetries(
@@ -691,7 +776,10 @@ final class ProjectionRun<O, E> {
                 .build());
   }
 
-  /** Ends the run if work outside of its stream fails, on which its commits depend. */
+  /**
+   * Returns a stage with the result of {@code work}, and stops and fails the run if {@code work}
+   * fails. This is for work that happens outside the stream, but on which the run's commits depend.
+   */
   <T> CompletionStage<T> failingRun(CompletionStage<T> work) {
     return work.whenComplete(
         (result, cause) -> {

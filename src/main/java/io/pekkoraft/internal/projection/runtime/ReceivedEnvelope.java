@@ -7,13 +7,21 @@ import java.util.Optional;
 import org.apache.pekko.projection.ProjectionContext;
 
 /**
- * An envelope on its way through a projection.
+ * An envelope that a {@link ProjectionRun} has received from its source, with the information that
+ * the run needs to commit or skip it.
  *
- * @param ordinal how many envelopes its run has received before it
- * @param isPlaceToResume false if the source would deliver it again from its own offset
- * @param partOf the offset of its event, if its own offset may be that of another event
- * @param bytes about its size; 0 if it comes from another source than this store
- * @param entry the stored event or state, if it is known
+ * <p>An event adapter can split one stored event into several envelopes, called parts. Some parts
+ * have no offset from which a query could resume exactly after them, and share their offset with
+ * another envelope.
+ *
+ * @param ordinal the number of envelopes that the run received before this one
+ * @param isPlaceToResume false if a source that restarts from this envelope's offset would deliver
+ *     the envelope again
+ * @param partOf the offset of the whole event, if this envelope is a part whose own offset may
+ *     equal the offset of another event
+ * @param bytes the approximate size of the envelope, or 0 if it does not come from this event store
+ * @param entry the stored event or durable state from which the envelope was created, if it is
+ *     known
  */
 record ReceivedEnvelope<E>(
     E envelope,
@@ -24,14 +32,17 @@ record ReceivedEnvelope<E>(
     long bytes,
     Optional<FeedPage.Entry> entry)
     implements ProjectionContext {
-  /** Its offset, as the status and the list of skips have it. */
+  /**
+   * Returns the envelope's offset in the text form that the status and the list of skipped
+   * envelopes use.
+   */
   String reference() {
     return partOf
         .map(Object::toString)
         .orElseGet(() -> OffsetInspector.textOf(offset, /* showsData= */ true));
   }
 
-  /** Names the envelope for an operator, without its content. */
+  /** Returns a text that identifies the envelope for an operator without revealing its payload. */
   String place() {
     return placeOf(reference(), entry);
   }

@@ -13,30 +13,40 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Tells the store which of its queries a run reads. The store needs them to refuse what would make
- * a view wrong, such as two instances that read the same events. A source may begin a further query
- * at any time, and on any thread. Thread-safe.
+ * Records in the event store which feeds a {@link ProjectionRun} reads. A feed is the ordered
+ * sequence of entries that a query reads, such as all events with one tag.
+ *
+ * <p>The store needs this list to reject a setup that would make a view wrong, such as two
+ * instances that read the same events. The list can grow during a run, because the application's
+ * source may open another query at any time and on any thread. This class is thread-safe.
  */
 final class RecordedSources {
-  /** A source with more feeds counts as reading all events. */
+  /**
+   * The maximum number of feeds that are recorded individually. A source with more feeds is
+   * recorded as reading all events.
+   */
   private static final int MAX_SOURCES = FeedQuery.MAX_FEEDS;
 
-  /** Stores the feeds of a run. */
+  /** Writes the list of a run's feeds to the store. */
   interface Writer {
     /**
-     * @param added those of {@code all} that the run has not stored before
+     * Writes the list of feeds, and returns a stage that completes when the store has accepted it.
+     *
+     * @param all all feeds that the run has read so far
+     * @param added the feeds in {@code all} that the run has not written before
      */
     CompletionStage<?> apply(List<Feed> all, List<Feed> added);
   }
 
   private final Writer write;
 
-  /** The feeds of each query that was added since the latest write began. */
+  /** The feeds of each query that has been added since the latest write started. */
   private final Queue<List<Feed>> unrecorded = new ConcurrentLinkedQueue<>();
 
   /**
-   * The feeds that the store has after the latest write. Each write replaces the stored list, so it
-   * waits for the one before, and extends its result.
+   * The feeds that are recorded in the store once the latest write has completed. Each write
+   * replaces the whole stored list, so it waits for the previous write and extends that write's
+   * result.
    */
   private final AtomicReference<CompletionStage<List<Feed>>> latest =
       new AtomicReference<>(CompletableFuture.completedStage(List.of()));
@@ -45,14 +55,14 @@ final class RecordedSources {
     this.write = write;
   }
 
-  /** The next call of {@link #record} stores these feeds. */
+  /** Adds the feeds of a query. They are written by the next call of {@link #record}. */
   void add(List<Feed> feeds) {
     unrecorded.add(feeds);
   }
 
   /**
-   * Stores all added feeds in one request. With a request for each feed, the store could not tell
-   * the first of them from a source that no longer reads the others.
+   * Writes all added feeds to the store in one request. With one request per feed, the store could
+   * not distinguish the first request from that of a source that no longer reads the other feeds.
    */
   void record() {
     var next = new CompletableFuture<List<Feed>>();
@@ -76,7 +86,10 @@ final class RecordedSources {
         : write.apply(all, added).thenApply(done -> all);
   }
 
-  /** Completes when the store has all feeds so far, and fails if it has refused one. */
+  /**
+   * Returns a stage that completes when all writes started by {@link #record} have succeeded, and
+   * fails if one of them has failed, for example because the store rejected a feed.
+   */
   CompletionStage<List<Feed>> recorded() {
     return latest.get();
   }

@@ -11,13 +11,23 @@ import scala.Product;
 import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.DurationConverters;
 
-/** What one of Pekko's recovery strategies says about a failure of a handler. */
+/**
+ * The parameters of one of Pekko Projection's {@code HandlerRecoveryStrategy} values. {@link
+ * HandlerRecovery} uses them to decide what happens when a handler fails on an envelope.
+ *
+ * @param retries the maximum number of retries for one envelope
+ * @param delay the delay before each retry
+ * @param skips true if the envelope is skipped after the last retry, false if the projection's run
+ *     fails
+ */
 record RecoveryRule(int retries, Duration delay, boolean skips) {
   /**
-   * Pekko's strategies have no public accessors, and Java can't name their classes. But they are
-   * values. So a strategy is recognized by building an equal one with Pekko's public factories.
+   * Extracts the parameters of a strategy. Pekko's strategies have no public accessors, and Java
+   * code cannot refer to their classes. They are compared by value, however, so this method
+   * recognizes a strategy by building an equal strategy with Pekko's public factory methods.
    *
-   * @throws IllegalArgumentException if a later version of Pekko has added the strategy
+   * @throws IllegalArgumentException if the strategy is unknown, because a later version of Pekko
+   *     has added it
    */
   static RecoveryRule of(HandlerRecoveryStrategy strategy) {
     if (strategy.equals(HandlerRecoveryStrategy.fail())) {
@@ -52,12 +62,20 @@ record RecoveryRule(int retries, Duration delay, boolean skips) {
             + " is not supported. Use fail, skip, retryAndFail or retryAndSkip.");
   }
 
-  /** A fault that is not the envelope's would take all following envelopes along. */
+  /**
+   * Returns true if the envelope may be skipped after the given failure. A failure that the
+   * envelope did not cause, such as a full disk, does not allow a skip, because all following
+   * envelopes would fail and be skipped too.
+   */
   boolean skipsAfter(Throwable failure) {
     return skips && ExceptionCauses.of(failure).stream().noneMatch(RecoveryRule::isFaultOfOthers);
   }
 
-  /** A handler may itself call the store or a Raft group, for example to read a view. */
+  /**
+   * Returns true if the exception indicates a problem with the store, a Raft group or the
+   * serialization of rows, rather than with the envelope. A handler can throw such an exception
+   * because it may itself call the store or a Raft group, for example to read a view.
+   */
   private static boolean isFaultOfOthers(Throwable cause) {
     if (cause instanceof CommandRefused refused) {
       return refused.reason() == CommandRefused.Reason.DISK_FULL

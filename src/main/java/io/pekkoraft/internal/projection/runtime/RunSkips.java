@@ -20,9 +20,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a run has skipped, until it commits the offset that passes it. A skip must be stored in
- * exactly that commit. If it were stored later, a crash could hide it. If it were stored earlier,
- * the next run could process an envelope that is on the list. Thread-safe.
+ * Holds the records of the envelopes that a {@link ProjectionRun} has skipped, until the run
+ * commits an offset that passes those envelopes.
+ *
+ * <p>The store keeps a list of skipped envelopes for operators. Each record must be added to that
+ * list in the same commit as the offset. If the record were stored later, a crash in between would
+ * hide the skip. If it were stored earlier, the next run could process an envelope that is listed
+ * as skipped.
+ *
+ * <p>An envelope is skipped because of the recovery strategy, because of the setting {@code
+ * skip-unreadable}, or because an operator has requested it. The identifiers in this class call an
+ * operator's request an <em>order</em>. This class is thread-safe.
  */
 final class RunSkips {
   private static final Logger LOG = LoggerFactory.getLogger(RunSkips.class);
@@ -35,11 +43,18 @@ final class RunSkips {
   private final Consumer<InstanceProgress.Event> events;
   private final Queue<AtOffset> withOffset = new ConcurrentLinkedQueue<>();
 
-  /** By their offsets. They have no envelope, so any later offset passes them. */
+  /**
+   * The skips of stored entries that could not be deserialized, by the offset of the entry. Such an
+   * entry never becomes an envelope, so its skip is stored with the first commit whose offset is at
+   * or after the entry.
+   */
   private final Map<Long, SkipRecord> unreadable = new ConcurrentSkipListMap<>();
 
   /**
-   * @param order the offset of the envelope that an operator lets the instance skip
+   * Creates an empty set of skips for a new run.
+   *
+   * @param order the offset of the envelope that an operator has allowed the instance to skip, or
+   *     empty if there is no such request
    */
   RunSkips(
       ProjectionId id,
@@ -56,7 +71,10 @@ final class RunSkips {
     return order.isPresent() && order.get().equals(envelope.reference());
   }
 
-  /** Whether the run has followed the operator's order, but not committed that yet. */
+  /**
+   * Returns true if the run has skipped an envelope at an operator's request, but has not committed
+   * the skip yet.
+   */
   boolean hasUnstoredOrder() {
     return withOffset.stream().anyMatch(it -> it.skip().reason() == Reason.OPERATOR);
   }
@@ -66,7 +84,9 @@ final class RunSkips {
         id.key(), reference, reason, cause.getClass().getName(), clock.read().millis());
   }
 
-  /** The envelope is skipped. The caller goes on to store its offset. */
+  /**
+   * Logs and records that an envelope is skipped. The caller must then store the envelope's offset.
+   */
   void add(ReceivedEnvelope<?> envelope, SkipRecord skip) {
     log(envelope.place(), skip);
     withOffset.add(
@@ -74,7 +94,11 @@ final class RunSkips {
             envelope.offset(), skip.withEvent(envelope.entry().map(SkipRecord.Event::of))));
   }
 
-  /** Envelopes that can't be committed apart are skipped together. They may be of two events. */
+  /**
+   * Records that all the given envelopes are skipped, because they cannot be committed separately.
+   * The envelopes may belong to two events, so one record is added for each distinct offset
+   * reference.
+   */
   void addEach(List<? extends ReceivedEnvelope<?>> envelopes, SkipRecord skip) {
     var references = new HashSet<String>();
     for (var envelope : envelopes) {
@@ -87,7 +111,10 @@ final class RunSkips {
     }
   }
 
-  /** The instance begins behind an offset. The caller goes on to store it. */
+  /**
+   * Records that the instance starts after the given offset, and so does not process the earlier
+   * events. The caller must then store the offset.
+   */
   void addMove(Object offset) {
     var text = OffsetInspector.textOf(offset, /* showsData= */ true);
     var move = new SkipRecord(id.key(), text, Reason.MOVED, "", clock.read().millis());
@@ -98,7 +125,11 @@ final class RunSkips {
     return withOffset.stream().anyMatch(it -> it.offset().equals(envelope.offset()));
   }
 
-  /** See {@link io.pekkoraft.internal.store.plugin.query.QueryObserver#skipsUnreadable}. */
+  /**
+   * Returns true, and records the skip, if an entry that cannot be deserialized may be skipped.
+   * Otherwise reports the failure to the instance's actor. See {@link
+   * io.pekkoraft.internal.store.plugin.query.QueryObserver#skipsUnreadable}.
+   */
   boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {
     var reference = Long.toString(entry.offset());
     var place = ReceivedEnvelope.placeOf(reference, Optional.of(entry));
@@ -128,13 +159,14 @@ final class RunSkips {
         });
   }
 
-  /** The skips that belong into the commit of these offsets. */
+  /** Returns the skips that must be stored in the same commit as the given offsets. */
   List<SkipRecord> passedBy(List<Object> offsets) {
     if (withOffset.isEmpty() && unreadable.isEmpty()) {
       return List.of();
     }
-    // The application may have turned the offsets into a type of its own. Then a skip is stored
-    // with the next commit, which is never too late.
+    // The application may have converted the offsets to a type of its own, which cannot be compared
+    // with the offset of an unreadable entry. In that case store the skip with the next commit,
+    // which is never too late.
     var reached =
         offsets.stream()
             .mapToLong(it -> it instanceof Sequence number ? number.value() : Long.MAX_VALUE)

@@ -13,8 +13,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Gives the queries of a run their {@link SourceStarts}. Only the first run of a generation usually
- * has to ask the store. Thread-safe.
+ * Provides the start of each feed (such as one tag or entity type) to the queries of a {@link
+ * ProjectionRun}. The start is an offset: the projection ignores entities that were deleted as a
+ * whole or erased up to that offset. {@link SourceStarts} explains why.
+ *
+ * <p>A start is stored once per build of the projection (its offsets and rows since its creation or
+ * the last rebuild), so usually only the first run of a build has to send a request to the store.
+ * This class is thread-safe.
  */
 final class RunStarts {
   private final GapDetector.Beginning beginning;
@@ -22,7 +27,10 @@ final class RunStarts {
   private final RecordedSources sources;
   private final NodeReaders readers;
 
-  /** By source. A start never changes once it is fixed. */
+  /**
+   * The known starts, by tag or entity type (a feed over all slices). They can be cached because a
+   * start never changes once it is stored.
+   */
   private final Map<Feed, Long> known = new ConcurrentHashMap<>();
 
   RunStarts(
@@ -39,8 +47,9 @@ final class RunStarts {
   }
 
   /**
-   * The starts of the feeds of one query. A new start is fixed only after the feeds are recorded,
-   * because from then on each removal waits for the projection.
+   * Returns the start of each feed of a query, and stores a start for each feed that has none yet.
+   * The feeds are recorded in the store first, because only from then on does the removal of an
+   * entity wait until the projection has processed the entity's events.
    */
   CompletionStage<Map<Feed, Long>> of(List<Feed> query) {
     CompletionStage<?> fixed = CompletableFuture.completedStage(query);

@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a {@link ProjectionRun}, and all of its transitions. The state has two independent
- * parts, because a run can be told to stop at any point of its start, and then still completes the
- * start.
+ * parts: the {@link Phase} records how far the startup has progressed, and the {@link Ending}
+ * records whether the run has failed or is stopping. They are independent because a run can be
+ * asked to stop at any point during its startup, and then still completes the startup.
  *
  * <pre>
  * Phase                   transition          next
@@ -23,35 +24,56 @@ import org.jspecify.annotations.Nullable;
  * STOPPING                fail                STOPPING, with the failure if it is the first
  * </pre>
  *
- * <p>The run's start sequence owns the {@link Phase}: its steps run one after the other on the
- * run's executor, and no other code changes the phase. The {@link Ending} has no single owner,
- * because the {@link InstanceActor} stops a run, and a failure arrives on the thread of a stream or
- * of the store. Each of its transitions is therefore atomic. Any thread may read both parts.
+ * <p>Only the run's startup sequence changes the {@link Phase}, and its steps run one after the
+ * other on the run's executor. The {@link Ending} has no single owner, because the {@link
+ * InstanceActor} stops a run, whereas a failure arrives on a thread of a stream or of the store.
+ * Each transition of the {@link Ending} is therefore atomic. Any thread may read both parts.
  */
 final class RunState<E> {
-  /** How far the run has started. It stays in the phase in which a step of the start fails. */
+  /**
+   * How far the startup of a run has progressed. If a startup step fails, the run stays in that
+   * step's phase.
+   */
   enum Phase {
-    /** The store has not accepted the run yet. The run of a paused instance stays here. */
+    /**
+     * The store has not accepted the run's registration yet. The run of a paused instance stays in
+     * this phase.
+     */
     REGISTERING,
-    /** The run may write to the store. A new instance stores its initial offset first. */
+    /**
+     * The run is registered and may write to the store. If the instance is new, the run stores the
+     * initial offset in this phase.
+     */
     STORING_INITIAL_OFFSET,
-    /** The handler exists, so the end of the run must stop it. */
+    /**
+     * The handler has been created and is starting. From this phase on, the run must stop the
+     * handler before it finishes.
+     */
     STARTING_HANDLER,
     /** The run opens its source, and passes the envelopes to the handler. */
     STREAMING
   }
 
-  /** Whether the run is about to end. */
+  /** Whether a run is continuing normally, draining after a failure, or stopping. */
   enum Ending {
     NONE,
-    /** A stage of the stream has failed. The later stages still process the envelopes they hold. */
+    /**
+     * A stage of the stream has failed. The later stages still process the envelopes that they have
+     * buffered.
+     */
     DRAINING,
-    /** The run takes no further envelope, retries none, and begins no work beside its stream. */
+    /**
+     * The run is stopping. It accepts no further envelopes, does not retry failed envelopes, and
+     * starts no background work.
+     */
     STOPPING
   }
 
   /**
-   * @param failure the first failure, with which the run will end
+   * The {@link Ending} and the failure of a run, combined so that both can be updated atomically.
+   *
+   * @param failure the run's first failure, which becomes the result of the run; empty if nothing
+   *     has failed
    */
   private record Outcome(Ending ending, Optional<Throwable> failure) {
     Outcome stopped() {
@@ -67,16 +89,16 @@ final class RunState<E> {
 
   private volatile Phase phase = Phase.REGISTERING;
 
-  /** Null in the phase {@code REGISTERING}. */
+  /** The run's registration in the store. It is null in the phase {@code REGISTERING}. */
   private volatile @Nullable InstanceRun instance;
 
-  /** Null before the phase {@code STARTING_HANDLER}. */
+  /** The run's handler. It is null before the phase {@code STARTING_HANDLER}. */
   private volatile ProcessingStrategy.@Nullable Started<E> handler;
 
   private final AtomicReference<Outcome> outcome =
       new AtomicReference<>(new Outcome(Ending.NONE, Optional.empty()));
 
-  // Transitions of the phase, only for the start sequence
+  // Transitions of the Phase. Only the run's startup sequence may call these methods.
 
   void registered(InstanceRun registered) {
     instance = registered;
@@ -97,14 +119,14 @@ final class RunState<E> {
     phase = to;
   }
 
-  // Transitions of the ending, for any thread
+  // Transitions of the Ending. Any thread may call these methods.
 
-  /** Returns true for the first call only. */
+  /** Marks the run as stopping. Returns true for the first call, and false for later calls. */
   boolean stop() {
     return outcome.getAndUpdate(Outcome::stopped).ending() != Ending.STOPPING;
   }
 
-  /** Records the failure, unless the run already has one. */
+  /** Records the failure, unless an earlier failure has been recorded. */
   void fail(Throwable cause) {
     outcome.updateAndGet(it -> it.failed(cause));
   }
@@ -115,12 +137,15 @@ final class RunState<E> {
     return phase;
   }
 
-  /** Only for code that runs after the phase {@code REGISTERING}. */
+  /**
+   * Returns the run's registration in the store. This method may be called only after the phase
+   * {@code REGISTERING}.
+   */
   InstanceRun instance() {
     return instance;
   }
 
-  /** Empty before the phase {@code STARTING_HANDLER}. */
+  /** Returns the run's handler, or empty before the phase {@code STARTING_HANDLER}. */
   Optional<ProcessingStrategy.Started<E>> handler() {
     return Optional.ofNullable(handler);
   }

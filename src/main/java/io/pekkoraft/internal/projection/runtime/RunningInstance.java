@@ -26,9 +26,12 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * An instance as Pekko's {@code ProjectionBehavior} and {@code ProjectionManagement} see it. The
- * {@link InstanceActor} does the work. Management needs only the store, so it also answers while a
- * handler blocks. Thread-safe.
+ * A started projection instance, with the interfaces through which Pekko's {@code
+ * ProjectionBehavior} and {@code ProjectionManagement} control it.
+ *
+ * <p>The envelopes are processed by {@link InstanceActor}s that this class spawns. The management
+ * operations only read and write the event store and do not involve those actors, so they also
+ * respond while a handler is blocked. This class is thread-safe.
  */
 final class RunningInstance<O, E> implements RunningProjection, RunningProjectionManagement<O> {
 
@@ -41,8 +44,8 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
   private final ExecutionContextExecutor executor;
 
   /**
-   * One for each {@link BuildSelector}, so that a view can be rebuilt while its old rows stay
-   * current.
+   * The actors of the instance, one for each {@link BuildSelector}. An instance of a view has two
+   * actors, so that one can fill a rebuild while the other keeps the served rows up to date.
    */
   private final List<InstanceActor.Handle> actors;
 
@@ -76,7 +79,11 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
                 state -> OptionConverters.toScala(offsetsIn(state).<O>latest()), executor));
   }
 
-  /** If it fails, {@code ProjectionBehavior} logs the reason, and the caller gets no answer. */
+  /**
+   * Sets or clears the stored offset. The operation is rejected if the projection has a view. If
+   * the returned future fails, {@code ProjectionBehavior} logs the reason, and the caller of {@code
+   * ProjectionManagement} receives no response.
+   */
   @Override
   public Future<Done> setOffset(Option<O> offset) {
     if (projection.processing.indexes().isPresent()) {

@@ -18,44 +18,59 @@ import org.apache.pekko.projection.MergeableOffset;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies that a run can store the offset of each envelope without losing or repeating an event.
+ * Verifies that a {@link ProjectionRun} can store the offset of each envelope without losing or
+ * repeating an event.
  *
- * <p>A restarted instance continues after its stored offset. So to store offset 10 is to claim that
- * the source has delivered everything up to 10. The application's source can break that claim:
+ * <p>A restarted instance continues after its stored offset. Storing offset 10 is therefore safe
+ * only if the source has delivered everything up to offset 10. The application's source can violate
+ * this in four ways:
  *
  * <ul>
- *   <li>It <em>merges</em> queries. One delivers 10 while the other has not reached 5 yet. The
- *       queries of this store report their positions, so envelope 10 is rejected on arrival.
- *   <li>It <em>splits</em> an event into two envelopes with offset 10. {@link Lookahead} keeps the
- *       first from the handler if the second follows at once.
- *   <li>It <em>reorders</em> envelopes, so that 5 follows 10. When 10 arrives, nothing tells that
- *       from a filter which has dropped 5. When 5 arrives, the run begins no further commit. If one
- *       has already begun, the {@link Violation} says that an event is lost.
- *   <li>It <em>repeats</em> envelopes. Only a handler that is called at least once may get those.
+ *   <li>The source <em>merges</em> queries, and one query delivers offset 10 while the other has
+ *       not reached offset 5 yet. The queries of this event store report their positions to this
+ *       class, so envelope 10 is rejected when it arrives.
+ *   <li>The source <em>splits</em> an event into two envelopes that both have offset 10. If the
+ *       second envelope follows immediately, {@link Lookahead} keeps the first from reaching the
+ *       handler.
+ *   <li>The source <em>reorders</em> envelopes, so that offset 5 follows offset 10. When envelope
+ *       10 arrives, this case cannot be distinguished from a filter that has dropped envelope 5.
+ *       When envelope 5 arrives, the run starts no further commits. If a commit that passes offset
+ *       5 has already started, the {@link Violation} reports that an event is lost.
+ *   <li>The source <em>repeats</em> envelopes. This is allowed only for at-least-once processing.
  * </ul>
  *
- * <p>Thread-safe, because queries, the stream and the commits may run on different threads.
+ * <p>This class is thread-safe, because the queries, the stream and the commits may run on
+ * different threads.
  */
 final class SourceOrder {
-  /** A source that goes back to one of so many latest offsets is known to repeat envelopes. */
+  /**
+   * The number of recent offsets that are remembered. If the source goes back to a remembered
+   * offset, it is repeating envelopes rather than reordering them.
+   */
   private static final int REMEMBERED_OFFSETS = 1024;
 
   private static final String SEVERAL_QUERIES =
       "To read several entity types, use RaftProjection.eventsBySlices with a list of them. To read"
           + " several tags, give each tag an instance of its own.";
 
-  /** How often each envelope must take effect. */
+  /** The delivery guarantee of a projection: how many times each envelope may take effect. */
   enum Guarantee {
     EXACTLY_ONCE,
     AT_LEAST_ONCE,
     AT_MOST_ONCE
   }
 
-  /** The source, or the flow of a handler, is unfit for a projection. */
+  /**
+   * Thrown if the source, or the flow of a handler, emits envelopes in a way that could make the
+   * projection lose or repeat an event.
+   */
   static final class Violation extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
-    /** Whether a commit may have passed an envelope that the handler will now never get. */
+    /**
+     * True if a commit may already have stored an offset beyond an envelope that the handler has
+     * not processed, so that a restart would not deliver the envelope again.
+     */
     final boolean losesEvent;
 
     private Violation(String problem, boolean losesEvent) {
@@ -71,40 +86,59 @@ final class SourceOrder {
 
   private final Guarantee guarantee;
 
-  /** For the feeds of each query in the source, the offset up to which it has passed all on. */
+  /**
+   * For each query in the source, identified by the feeds that it reads, the offset up to which the
+   * query has emitted all entries.
+   */
   private final Map<List<Feed>, Long> queryPositions = new HashMap<>();
 
   private boolean hasQueryDelivered;
 
-  /** A current query gives one offset to all states that have changed while it ran. */
+  /**
+   * True if the source contains a current (not live) query of durable states. Such a query gives
+   * the same offset to all states that changed while it ran, so equal offsets are not a violation.
+   */
   private boolean hasCurrentStates;
 
-  /** The offset after which the source has begun; null if it has begun with its first envelope. */
+  /** The offset after which the source was opened, or null if it was opened without an offset. */
   private @Nullable Object start;
 
-  // Null before the first envelope.
+  // The next two fields are null until the first envelope has arrived.
   private @Nullable Object firstOffset;
   private @Nullable ReceivedEnvelope<?> previous;
 
-  /** Oldest first. */
+  /** The offsets of the most recent envelopes, oldest first. */
   private final Set<Object> latestOffsets = new LinkedHashSet<>();
 
-  /** The ordinal of the last envelope that has left the flow of the handler. */
+  /**
+   * The ordinal of the last envelope that the handler's flow has emitted, or -1 if it has emitted
+   * none.
+   */
   private long lastOutOfFlow = -1;
 
-  /** The offset of the run's latest commit, which may still be under way; null before the first. */
+  /**
+   * The offset of the run's latest commit, which may still be in flight, or null before the first
+   * commit.
+   */
   private @Nullable Object committing;
 
-  /** The offsets that no further commit may store, after a violation. */
+  /**
+   * Matches the offsets that no further commit may store. It matches nothing until a violation has
+   * occurred.
+   */
   private Predicate<Object> barred = offset -> false;
 
   SourceOrder(Guarantee guarantee) {
     this.guarantee = guarantee;
   }
 
-  // From the queries
+  // Methods that the queries inside the source call
 
-  /** A current query that is opened for an element of another query only looks something up. */
+  /**
+   * Records that the source has opened a query. The position of a current (not live) query is not
+   * tracked if a query has already delivered an element, because such a query is only a lookup for
+   * that element.
+   */
   synchronized void opens(FeedQuery query) {
     if (query.isLive() || !hasQueryDelivered) {
       queryPositions.merge(query.feeds(), query.after(), Math::max);
@@ -117,9 +151,12 @@ final class SourceOrder {
     queryPositions.computeIfPresent(query.feeds(), (feeds, position) -> Math.max(position, offset));
   }
 
-  // From the stream
+  // Methods that the run's stream calls
 
-  /** Call it before the source is opened. */
+  /**
+   * Sets the offset after which the source starts. This method must be called before the source is
+   * opened.
+   */
   synchronized void beginsAfter(Optional<Object> offset) {
     start = offset.orElse(null);
   }
@@ -133,7 +170,8 @@ final class SourceOrder {
     var offset = next.offset();
     requireNoQueryBehind(offset);
     var last = previous == null ? start : previous.offset();
-    // For other offsets, the source may well resume before the stored one, which loses nothing.
+    // With at-least-once processing, check only Sequence and MergeableOffset. With other offset
+    // types, the source may legitimately resume before the stored offset, which loses no event.
     var isChecked =
         guarantee != Guarantee.AT_LEAST_ONCE
             || offset instanceof Sequence
@@ -146,7 +184,11 @@ final class SourceOrder {
     remember(next);
   }
 
-  /** Offsets of another type may hold a position for each query, which makes a merge safe. */
+  /**
+   * Throws a {@link Violation} if the source merges several queries and one of them has not reached
+   * the given offset. Only numeric offsets are checked, because an offset of another type may hold
+   * a position for each query, which makes a merge safe.
+   */
   private void requireNoQueryBehind(Object offset) {
     var number = queryPositions.size() > 1 ? numberOf(offset) : OptionalLong.empty();
     if (number.isPresent()
@@ -162,7 +204,8 @@ final class SourceOrder {
   }
 
   private void verifySameOffset(ReceivedEnvelope<?> next) {
-    // A query of this store marks the parts of an event that it delivers again after a restart.
+    // Allow an equal offset if no event can be lost. In particular, a query of this store marks
+    // those parts of a split event that it would deliver again after a restart.
     if (!next.isPlaceToResume() || hasCurrentStates || guarantee == Guarantee.AT_MOST_ONCE) {
       return;
     }
@@ -204,7 +247,10 @@ final class SourceOrder {
     }
   }
 
-  /** For an envelope that arrives for the first time, after one with a later offset. */
+  /**
+   * Forbids further commits and returns the violation for an envelope that arrives for the first
+   * time, but after an envelope with a later offset.
+   */
   synchronized Violation overtaken(Object offset) {
     return outOfOrder(
         offset,
@@ -217,7 +263,8 @@ final class SourceOrder {
   }
 
   /**
-   * Bars all offsets, because further envelopes may have been overtaken and still be on the way.
+   * Returns the violation for an envelope that is out of order. It also forbids commits of all
+   * offsets, because other envelopes may have been overtaken as well and not have arrived yet.
    */
   private Violation outOfOrder(Object offset, String problem) {
     barred = any -> true;
@@ -235,8 +282,8 @@ final class SourceOrder {
   }
 
   /**
-   * Checks an element that leaves the flow of {@code atLeastOnceFlow}. Its offset will count for
-   * all earlier envelopes.
+   * Checks an element that the handler's flow emits in an {@code atLeastOnceFlow} projection. The
+   * order matters because storing the element's offset marks all earlier envelopes as processed.
    *
    * @throws Violation if the flow has reordered or duplicated elements
    */
@@ -252,9 +299,12 @@ final class SourceOrder {
     lastOutOfFlow = next.ordinal();
   }
 
-  // From the commits
+  // Methods that the run calls before a commit
 
-  /** Whether a commit may store this offset. If so, the offset counts as possibly stored. */
+  /**
+   * Returns true if a commit may store the given offset. In that case, later checks assume that the
+   * offset may have been stored.
+   */
   synchronized boolean tryCommit(Object offset) {
     if (!offset.equals(committing) && barred.test(offset)) {
       return false;
@@ -263,7 +313,10 @@ final class SourceOrder {
     return true;
   }
 
-  /** False for offsets whose order is unknown. */
+  /**
+   * Returns true if offset {@code one} precedes offset {@code other}. Returns false if either is
+   * null or their order is unknown.
+   */
   private static boolean isBefore(@Nullable Object one, @Nullable Object other) {
     if (one == null || other == null || one.getClass() != other.getClass()) {
       return false;
@@ -277,7 +330,11 @@ final class SourceOrder {
     return numberOf(one).isPresent() && numberOf(one).getAsLong() < numberOf(other).getAsLong();
   }
 
-  /** An application may store the number of a {@code Sequence} in its place. */
+  /**
+   * Returns the number of a {@code Sequence} or a {@code Long}, or empty for any other offset. A
+   * {@code Long} is accepted because an application may store the number of a {@code Sequence}
+   * instead of the {@code Sequence} itself.
+   */
   private static OptionalLong numberOf(Object offset) {
     if (offset instanceof Sequence sequence) {
       return OptionalLong.of(sequence.value());

@@ -23,12 +23,21 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Proves that the source of a run has no envelope for the entries that are stored now. It opens the
- * source a second time, and lets its live queries end like current ones. Completion passes through
- * each stage behind the elements, so a source that completes without an envelope has dropped all.
+ * Checks that the application's source produces no envelope for the entries that are currently
+ * stored after a given offset. {@link DroppedEntries} runs this check before it advances the stored
+ * offset past entries that the source appears to filter out. Without the check, an entry that is
+ * merely delayed in the source, for example in a {@code mapAsync}, would be lost.
+ *
+ * <p>The check opens the source a second time, and replaces its live queries with current queries,
+ * which complete at the end of the stored entries. In a stream, the completion signal follows the
+ * elements through every stage. So if the source completes without emitting an envelope, it has
+ * dropped all entries.
  */
 final class SourceTrial<O, E> implements QueryObserver {
-  /** For the source to complete after its queries. One that restarts them never does. */
+  /**
+   * How long the check waits for the source to complete after its queries have completed. The limit
+   * is needed because a source that restarts its queries never completes.
+   */
   private static final Duration GRACE = Duration.ofSeconds(5);
 
   private final ProjectionRun<O, E> run;
@@ -41,7 +50,11 @@ final class SourceTrial<O, E> implements QueryObserver {
     this.start = start;
   }
 
-  /** It calls the application's code, so call it on the run's executor. */
+  /**
+   * Runs the check. The result is true only if the source has read all stored entries and completed
+   * without an envelope. This method calls the application's code, so it must be called on the
+   * run's executor.
+   */
   CompletionStage<Boolean> deliversNothing(EnvelopeSource<O, E> source) {
     var givingUp =
         Source.completionStage(queriesEnded)
@@ -56,7 +69,8 @@ final class SourceTrial<O, E> implements QueryObserver {
                     .map(source.offsetOf()::apply)
                     .filterNot(it -> source.verify().apply(it) instanceof VerificationFailure<?>)
                     .map(offset -> false)
-                    // A source may also complete by itself, before its queries have read all.
+                    // On completion, check that all queries have reached their end, because a
+                    // source may also complete on its own before they have read everything.
                     .concatLazy(
                         Source.lazySingle(() -> queriesEnded.isDone() && openQueries.get() == 0))
                     .merge(givingUp)
@@ -94,13 +108,16 @@ final class SourceTrial<O, E> implements QueryObserver {
     return run.intake.removedTo(feeds);
   }
 
-  /** The offset that passes a skipped entry must be stored with the record of that. */
+  /**
+   * Delegates to the run's skips, because the commit of an offset that passes a skipped entry must
+   * also store the record of the skip.
+   */
   @Override
   public boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {
     return run.skips.skipsUnreadable(entry, failure, isListed);
   }
 
-  /** The run's own stream has recorded the query. */
+  /** Does nothing, because the run's own stream has already recorded the query. */
   @Override
   public void opens(FeedQuery query) {}
 

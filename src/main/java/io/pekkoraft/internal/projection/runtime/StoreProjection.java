@@ -28,9 +28,13 @@ import scala.concurrent.Future;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * The description of a projection, which Pekko's {@code ProjectionBehavior} runs. It has the
- * builders of all kinds and both languages; a factory's return type shows those that apply.
- * Immutable.
+ * The implementation of Pekko's {@code Projection} that keeps its offsets in the event store. It is
+ * an immutable description of a projection (id, source, processing strategy and options), which
+ * Pekko's {@code ProjectionBehavior} runs.
+ *
+ * <p>This one class implements the interfaces of all kinds of projections, in both the Java and the
+ * Scala API. The return type of each factory method in {@code RaftProjection} exposes only the
+ * {@code with...} methods that apply to that kind.
  */
 public final class StoreProjection<O, E>
     implements ExactlyOnceProjection<O, E>,
@@ -45,7 +49,10 @@ public final class StoreProjection<O, E>
         org.apache.pekko.projection.scaladsl.GroupedProjection<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreProjection.class);
 
-  /** As in the offset tables of Pekko's modules. */
+  /**
+   * The maximum length of a projection's name and of its key. The offset tables of Pekko's own
+   * projection modules have the same limit.
+   */
   private static final int MAX_NAME_LENGTH = 255;
 
   final EnvelopeSource<O, E> source;
@@ -60,17 +67,20 @@ public final class StoreProjection<O, E>
   }
 
   /**
-   * This can't wait for the run like {@link ProcessingStrategy#check}, because Pekko's {@code
-   * ProjectionBehavior} itself fails with such a name.
+   * Checks that the id is valid for a projection. Unlike {@link ProcessingStrategy#check}, this
+   * check cannot be deferred until the projection runs, because Pekko's {@code ProjectionBehavior}
+   * itself fails on an invalid name.
    *
-   * @throws IllegalArgumentException if no projection can have this id
+   * @throws IllegalArgumentException if the name or the key is too long, or if the name is not
+   *     valid in an actor name
    */
   public static void requireValid(ProjectionId id) {
     if (id.name().length() > MAX_NAME_LENGTH || id.key().length() > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
           "The name and the key of " + id + " may each have " + MAX_NAME_LENGTH + " characters.");
     }
-    // ProjectionBehavior would fail only after it has started the instance, which then never stops.
+    // Reject the name here, because ProjectionBehavior would fail only after it has started the
+    // instance, and the instance would then never be stopped.
     if (!ActorPaths.isValidPathElement("projection-" + id.name())) {
       throw new IllegalArgumentException(
           "Pekko names an actor after "
@@ -95,7 +105,9 @@ public final class StoreProjection<O, E>
     return run(system, storedIn(system));
   }
 
-  /** Runs with any client of a store. */
+  /**
+   * Starts the projection with the given store client instead of the actor system's default client.
+   */
   public RunningProjection run(ActorSystem<?> system, StoredProjection stored) {
     return new RunningInstance<>(system, this, stored);
   }
@@ -104,7 +116,10 @@ public final class StoreProjection<O, E>
     return StoredProjection.of(PluginStore.get(system), id.name());
   }
 
-  /** For Projection's test kit: one run, without restarts. */
+  /**
+   * Returns a stream that performs a single run of the projection, without restarts. Pekko
+   * Projection's test kit uses this method.
+   */
   @Override
   public org.apache.pekko.stream.scaladsl.Source<Done, Future<Done>> mappedSource(
       ActorSystem<?> system) {
@@ -121,7 +136,10 @@ public final class StoreProjection<O, E>
         .asScala();
   }
 
-  /** Calls the application's observer. If that throws, no envelope must repeat because of it. */
+  /**
+   * Calls the application's status observer. An exception from the observer is logged and ignored,
+   * because it must not cause an envelope to be processed again.
+   */
   void tell(Consumer<StatusObserver<E>> call) {
     try {
       call.accept(options.observer());
@@ -132,7 +150,7 @@ public final class StoreProjection<O, E>
 
   @Override
   public <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
-    return Option.empty(); // Each run spawns the actor of its handler.
+    return Option.empty(); // Each run spawns the actor of its handler itself.
   }
 
   @Override

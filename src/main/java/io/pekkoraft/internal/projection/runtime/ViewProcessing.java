@@ -29,15 +29,24 @@ import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Flow;
 
 /**
- * Commits the changes of a view's handler together with their offset. A transaction takes the
- * envelopes that have arrived during the last one, so a rebuild has large commits. When the view
- * has caught up, {@link CollectionDelay} makes the envelopes arrive in batches.
+ * The processing strategy for a view, which is a set of tables in the event store that a projection
+ * fills. It commits the row changes that the handler makes in the same transaction as the offset.
  *
  * <p>With separate commits, a crash between the two would either lose an envelope or apply it
- * twice. With one, each run continues exactly behind the changes that the view has.
+ * twice. With a single commit, a restarted instance continues exactly after the last envelope that
+ * the view reflects.
+ *
+ * <p>The unit of work is a <em>step</em>, which is normally the handler call for one envelope. Each
+ * transaction contains the steps that arrived while the previous transaction was in progress, so a
+ * rebuild makes large commits. When the view has caught up, {@link CollectionDelay} makes the
+ * envelopes arrive in batches.
  */
 public final class ViewProcessing<E> extends ProcessingStrategy<E> {
-  /** A larger envelope counts as several, so those that wait for a transaction take about 2 MiB. */
+  /**
+   * The number of envelope bytes that count as one step when a batch is collected. A larger
+   * envelope counts as several steps, so the envelopes that wait for a transaction occupy about 2
+   * MiB at most.
+   */
   private static final int BYTES_PER_STEP = 2048;
 
   private final View<?> view;
@@ -88,7 +97,10 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     return new Transactions(run, isStepwise);
   }
 
-  /** Envelopes between which no commit may end. It is one, unless an adapter has split an event. */
+  /**
+   * A step whose envelopes must be committed together. It has a single envelope, unless an event
+   * adapter has split an event into several.
+   */
   private final class Indivisible implements Step {
     final List<ReceivedEnvelope<E>> envelopes = new ArrayList<>(1);
 
@@ -106,13 +118,19 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     final ViewWriter writer;
     final HandlerRecovery<E> recovery;
 
-    /** The steps that are taken from the stream, but not committed. */
+    /** The steps that have been received from the stream, but not committed yet. */
     final List<Indivisible> steps = new ArrayList<>();
 
-    /** The batches that the stream has begun, and will hand over after these steps. */
+    /**
+     * The number of batches that the stream has started to collect, but has not yet added to {@link
+     * #steps}.
+     */
     final AtomicInteger waitingBatches = new AtomicInteger();
 
-    /** Collects the parts of a split event until the last one arrives. No source resumes in it. */
+    /**
+     * The step that collects the parts of a split event until the last part arrives. The parts must
+     * be committed together, because the source cannot resume between them.
+     */
     Indivisible open = new Indivisible();
 
     Transactions(ProjectionRun<?, E> run, boolean isStepwise) {
@@ -129,7 +147,8 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
 
     @Override
     public Attributes sourceAttributes() {
-      // With ManualTime, a pause would last until the application's test moves the time.
+      // Do not delay envelopes in these tests. With ManualTime, a delay would last until the
+      // application's test advances the time.
       if (isStepwise || SystemClock.of(run.system).isManual()) {
         return Attributes.none();
       }
@@ -178,8 +197,12 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     }
 
     /**
-     * An idle stream hands over the first envelope of a page alone, and that would get a commit of
-     * its own. After a switch of threads, the stream has usually begun a batch with the others.
+     * Commits the pending steps, unless another batch is waiting, in which case they are committed
+     * with that batch.
+     *
+     * <p>When a query has read a page of events, an idle stream emits the first envelope as a batch
+     * of its own, which would cost a separate commit. This method runs after a thread switch, by
+     * which time the stream has usually started a batch with the rest of the page.
      */
     CompletionStage<Done> commitUnlessMoreWait() {
       return waitingBatches.get() > 0 ? CompletableFuture.completedStage(Done.done()) : commitAll();
@@ -193,8 +216,10 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
     }
 
     /**
-     * Commits the steps, but leaves a small rest to the next batch if that is waiting. If 1 010 of
-     * 1 024 steps fit a transaction, the other 14 would take as many round trips again.
+     * Commits the pending steps in as many transactions as needed. If only a small remainder is
+     * left and another batch is waiting, the remainder is committed with that batch. For example,
+     * if 1,010 of 1,024 steps fit in a transaction, a separate transaction for the other 14 would
+     * double the number of round trips.
      */
     CompletionStage<Done> commitAll() {
       if (steps.isEmpty() || run.isStopping()) {
@@ -218,7 +243,10 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
               });
     }
 
-    /** Removes the steps that it has committed. A failure belongs to the first that is left. */
+    /**
+     * Commits as many of the pending steps as fit in one transaction, and removes them from {@link
+     * #steps}. If the result contains a failure, it is the failure of the first remaining step.
+     */
     CompletionStage<Optional<Throwable>> commitSome() {
       return writer
           .commitSome(
@@ -253,7 +281,11 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
       return some.stream().flatMap(step -> step.envelopes.stream());
     }
 
-    /** A backfill rewrites the keys of all indexes, so it must not begin before their check. */
+    /**
+     * Starts a backfill, which adds the existing rows to new indexes, if the stored state requires
+     * one. A backfill rewrites the keys of all indexes, so it must not start before {@link #start}
+     * has checked the existing indexes.
+     */
     @Override
     public CompletionStage<Done> observe(ProjectionState state) {
       state.view().ifPresent(writer::observe);
@@ -263,7 +295,11 @@ public final class ViewProcessing<E> extends ProcessingStrategy<E> {
       return backfill(new CompletableFuture<>());
     }
 
-    /** Goes from page to page. A chain of stages would grow with the view. */
+    /**
+     * Runs the backfill page by page, and completes {@code ended} when it has finished or the run
+     * stops. The method passes one future along instead of chaining stages, because the chain would
+     * grow with the size of the view.
+     */
     CompletionStage<Done> backfill(CompletableFuture<Done> ended) {
       writer
           .backfillSome()

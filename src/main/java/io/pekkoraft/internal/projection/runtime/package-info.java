@@ -1,6 +1,7 @@
 /**
- * Runs Pekko's projections with their offsets in the event store. Pekko Projection has no public
- * interface for a further store, so this package, and no other, uses its internal types. The
- * streams and the restarts are our own: docs/internals/decisions/views.md says why.
+ * Runs Pekko projections whose offsets are stored in the event store. Pekko Projection has no
+ * public interface for adding an offset store, so this package uses its internal types, and no
+ * other package does. The package implements the streams and the restarts itself:
+ * docs/internals/decisions/views.md explains why.
  */
 package io.pekkoraft.internal.projection.runtime;

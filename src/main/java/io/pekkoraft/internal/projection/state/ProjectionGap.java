@@ -6,15 +6,20 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What one generation of a projection lacks, because events were swept before it had read them.
+ * The stored information about the gaps of one build of a projection (its offsets and rows since
+ * its creation or a rebuild). A build has a <em>gap</em> if events were deleted and then swept,
+ * that is, physically removed, before the build had read them. {@code GapDetector} detects gaps and
+ * updates this record.
  *
- * @param acceptedTo the application or an operator has accepted that events up to this offset are
- *     missing; 0 if not
- * @param isMissed whether it has missed other events
- * @param consentTo an operator would accept missing events up to this offset, but none is known to
- *     be missing; 0 if not. It is not exported, so after an import the operator is asked again
- * @param starts tell which removed entities are no gap: see {@link SourceStarts}
- * @param rejections the instances of a view that could not begin because of a gap
+ * @param acceptedTo the offset up to which the application or an operator has accepted that events
+ *     are missing, or 0 if no gap has been accepted
+ * @param isMissed true if the build has missed events whose loss nobody has accepted
+ * @param consentTo the offset up to which an operator has agreed in advance to missing events,
+ *     although no event was known to be missing, or 0 if there is no such consent. The value is not
+ *     exported, so after an import the operator has to consent again
+ * @param starts for each tag or entity type, the offset up to which the removal of an entity does
+ *     not count as a gap. See {@link SourceStarts}
+ * @param rejections the instances of a view that could not start because of a gap
  */
 public record ProjectionGap(
     long acceptedTo,
@@ -25,13 +30,20 @@ public record ProjectionGap(
   public static final ProjectionGap NONE = new ProjectionGap(0, false);
 
   /**
-   * @param source a tag or an entity type, with all slices
-   * @param offset the generation ignores the entities that were removed up to this offset
+   * The start of one source of a build. See {@link SourceStarts}.
+   *
+   * @param source a tag or an entity type, as a feed over all slices
+   * @param offset the build ignores the entities that were removed up to this offset
    */
   public record Start(Feed source, long offset) {}
 
   /**
-   * @param feed the part of the source that the view lacks
+   * An instance of a view that was not allowed to start because of a gap. Reads of the view fail
+   * while such a record exists.
+   *
+   * @param instance the key of the instance
+   * @param feed the tag or slice range that the instance would have read, and that is therefore
+   *     missing from the view
    */
   public record Rejection(String instance, Feed feed) {}
 
@@ -43,7 +55,10 @@ public record ProjectionGap(
     return consentTo > acceptedTo;
   }
 
-  /** The stored start of the source to which a feed belongs. */
+  /**
+   * Returns the stored start of the tag or entity type to which the feed belongs, or empty if no
+   * start is stored.
+   */
   public Optional<Long> startOf(Feed feed) {
     var source = feed.inAllSlices();
     return starts.stream().filter(it -> it.source.equals(source)).map(Start::offset).findAny();

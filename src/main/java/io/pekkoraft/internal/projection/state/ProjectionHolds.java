@@ -6,14 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tells the store which deleted events it must keep. An event that is deleted before a projection
- * has read it would be missing from the projection, so each position of a projection holds back the
- * events after it.
+ * Computes which deleted events the store must retain for projections.
+ *
+ * <p>If a deleted event were physically removed before a projection had read it, the event would be
+ * missing from the projection. So each {@linkplain SourcePositions position} of a projection
+ * becomes a <em>hold</em>, which retains the later events of that tag or slice range. For example,
+ * if an instance has processed a tag up to offset 70, a deleted event with that tag at offset 80 is
+ * retained.
  */
 public final class ProjectionHolds {
   private ProjectionHolds() {}
 
-  /** The holds for the deletions that have happened before these states were read. */
+  /**
+   * Returns the holds of the given projections. The result is valid for the deletions that happened
+   * before these states were read.
+   */
   public static DeletionHolds of(List<ProjectionState> projections) {
     var holds = new ArrayList<Hold>();
     projections.forEach(projection -> addHolds(projection, holds));
@@ -27,7 +34,8 @@ public final class ProjectionHolds {
         holds.add(new Hold(name, position.feed(), position.processedTo()));
       }
     }
-    // The store learns the sources of a new generation only as its instances start.
+    // Retain all deleted events of the sources that the rebuild has not started to read, because
+    // the store learns the sources of a new build only as its instances start.
     RebuildRules.unreadParts(projection).forEach(feed -> holds.add(new Hold(name, feed, 0)));
   }
 }

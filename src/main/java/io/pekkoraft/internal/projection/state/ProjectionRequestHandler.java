@@ -29,14 +29,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The visitors for the {@link ProjectionRequests}, which let the compiler check that each kind of
- * request has a rule. A new kind also needs an entry in {@code ProjectionRequestFormat}, whose test
- * fails until it has one.
+ * The visitor interfaces for the {@link ProjectionRequests}. They let the compiler check that the
+ * store handles every kind of request. A new kind of request also needs an entry in {@code
+ * ProjectionRequestFormat}, and the test of that class fails until the entry exists.
  */
 public final class ProjectionRequestHandler {
   private ProjectionRequestHandler() {}
 
-  /** Decides each kind of {@link ProjectionRequests.Write}. */
+  /** A visitor with one method for each kind of {@link ProjectionRequests.Write}. */
   public interface OfWrite<T> {
     T register(Register request);
 
@@ -69,7 +69,10 @@ public final class ProjectionRequestHandler {
     T importProjection(ImportProjection request);
   }
 
-  /** Answers each kind of {@link ProjectionRequests.Read}. */
+  /**
+   * A visitor with one method for each kind of {@link ProjectionRequests.Read}. Each method returns
+   * the response.
+   */
   public interface OfRead {
     ProjectionState readProjection(ReadProjection request);
 

@@ -25,19 +25,42 @@ import java.util.Optional;
 import org.apache.pekko.Done;
 
 /**
- * The requests for projections and their views. Any attempt of a request may arrive twice or late,
- * so each write names the state that it is based on.
+ * The requests with which projection instances, readers of views and operators access projections
+ * in the event store. {@link ProjectionState} describes the stored data.
+ *
+ * <p>Clients retry requests, so a request may arrive twice or late. Writes therefore identify the
+ * state on which they are based, such as a build number or the revision of an offset, and have no
+ * effect if that state has changed.
+ *
+ * <p>The comments in this class use these terms:
+ *
+ * <ul>
+ *   <li>A <em>view</em> is a set of tables in the store that the projection of the same name fills.
+ *   <li>A <em>build</em> is the offsets and rows of a projection since it was created or since a
+ *       rebuild started. Readers see the <em>served</em> build. A build is <em>discarded</em> when
+ *       it is replaced, dropped or canceled.
+ *   <li>An <em>instance</em> is the part of a projection that has one {@code ProjectionId}, and a
+ *       <em>run</em> of an instance lasts from one start to the next restart.
+ *   <li>A <em>release</em> is one deployed version of the application.
+ *   <li>A build has a <em>gap</em> if deleted events were physically removed before it had read
+ *       them.
+ * </ul>
  */
 public final class ProjectionRequests {
 
-  /** Stands for the generation that readers get when the request is decided. */
+  /**
+   * A placeholder for a build number that selects whichever build is served when the store
+   * processes the request.
+   */
   public static final long SERVED = -1;
 
   private ProjectionRequests() {}
 
-  /** The kinds of changes of one projection. */
+  /** A request that changes one projection. */
   public sealed interface Write<R> extends ProjectionWrite<R> {
-    /** The generation whose keys the request changes. */
+    /**
+     * Returns the number of the build that the request changes. The default is the served build.
+     */
     default long inBuild() {
       return SERVED;
     }
@@ -46,9 +69,12 @@ public final class ProjectionRequests {
     <T> T decideBy(ProjectionRequestHandler.OfWrite<T> handler);
   }
 
-  /** The kinds of reads of one projection. */
+  /** A request that reads one projection. */
   public sealed interface Read<R> extends ProjectionRead<R> {
-    /** The generation to read. If that generation has ended, the served one is read. */
+    /**
+     * Returns the number of the build to read. The default is the served build, which is also read
+     * if the requested build has been discarded.
+     */
     default long inBuild() {
       return SERVED;
     }
@@ -58,15 +84,20 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Records an instance. It fails with a {@link SequenceConflict} if the instance would make the
-   * view miss or repeat events.
+   * Registers an instance with its sources, and with the tables and indexes of its view. The
+   * request fails with a {@link SequenceConflict} if the instance would make the view miss or
+   * repeat events.
    *
-   * @param buildNumber the request does nothing if it has ended
-   * @param indexes the sorted ids of the view's indexes; empty if there is no view
-   * @param sources none keeps the recorded ones
-   * @param tables of the view, without their numbers
-   * @param checkedTo the offset of the instance when its run began. The run has made sure that it
-   *     needs no event up to there of an entity type that it adds to its sources
+   * @param buildNumber the build in which the instance runs. The request does nothing if that build
+   *     has been discarded
+   * @param key the key of the instance's {@code ProjectionId}
+   * @param indexes the sorted ids of the view's indexes, or an empty {@code Optional} if the
+   *     projection has no view
+   * @param sources the tags or slice ranges that the instance reads. If empty, the previously
+   *     recorded sources are kept
+   * @param tables the tables that the view declares. Only their names and key types are used
+   * @param checkedTo the offset of the instance when its run started. If the run adds an entity
+   *     type to its sources, it has checked that it needs no event of that type up to this offset
    */
   public record Register(
       String name,
@@ -111,8 +142,9 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Repeats the claim of an instance to its recorded sources, during a {@link SliceHandover}. It
-   * does nothing in another generation.
+   * Requests the slices of an instance's recorded sources again. An instance sends this request
+   * during a {@link SliceHandover}, either to take over slices or to show that it is still alive.
+   * The request does nothing if the build has been discarded.
    */
   public record ClaimSlices(String name, long buildNumber, String key) implements Write<Done> {
     @Override
@@ -127,10 +159,12 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Gives up an instance of the served generation, so that no deletion waits for it. It does
-   * nothing during a rebuild. The result is whether the instance is given up afterwards.
+   * Retires an instance of the served build at an operator's request, so that deleted events are no
+   * longer retained for the instance. The request does nothing during a rebuild. The result is true
+   * if the instance is retired afterwards.
    *
-   * @param basedOn the request does nothing unless the instance's offset has this revision
+   * @param basedOn the expected revision of the instance's offset. The request does nothing if the
+   *     stored revision differs
    */
   public record RetireInstance(String name, long buildNumber, String key, long basedOn)
       implements Write<Boolean> {
@@ -141,17 +175,22 @@ public final class ProjectionRequests {
   }
 
   /**
-   * @param run a number that no other registration gets
-   * @param maxBytes of a commit that fits one Raft command
+   * The response to {@link Register}.
+   *
+   * @param run a unique number that identifies the registered run, or 0 if the build has been
+   *     discarded
+   * @param maxBytes the maximum size of a commit that fits in one Raft command
    */
   public record Registration(long run, int maxBytes) {}
 
   /**
-   * Changes offsets and rows atomically, if those that the caller has read are still the same.
+   * Changes offsets and rows atomically, provided that the offsets and rows that the caller has
+   * read are unchanged.
    *
-   * @param offsets each must have the revision after the stored one, or {@link #ANY_REVISION}
-   * @param transaction empty if only offsets change
-   * @param skips the envelopes that the offsets pass, although they are not processed
+   * @param offsets the new offsets. The revision of each must be one higher than the stored
+   *     revision, or be {@link #ANY_REVISION}
+   * @param transaction the reads and changes of rows, or empty if only offsets change
+   * @param skips the envelopes that the new offsets pass although they were not processed
    */
   public record Commit(
       String name,
@@ -190,8 +229,11 @@ public final class ProjectionRequests {
     }
 
     /**
-     * An operator's commit may also move slices. The first commits of an instance may show that its
-     * source is not this store: see {@link WaitGoal#hasForeignSource}.
+     * Returns the instance offsets that this commit advances, or empty if the commit may affect
+     * waiting readers in another way, so that the store must check all of them again. That is the
+     * case for an operator's commit, which may also change how far slices count as processed, and
+     * for the first two commits of an instance, which may reveal that its source is not this store
+     * (see {@link WaitGoal#hasForeignSource}).
      */
     @Override
     public Optional<List<InstanceOffset>> movedOffsets() {
@@ -214,12 +256,17 @@ public final class ProjectionRequests {
   }
 
   /**
-   * @param instance whose pause refuses the changes; empty for an operator
-   * @param indexes for which the changes have entries
-   * @param changes at most one for a key
-   * @param reservation is made after a conflict, unless its duration is 0
-   * @param version of the view in the release that has made the changes
-   * @param tables the names of the tables that this release declares; empty for an operator
+   * The part of a {@link Commit} that concerns the rows of a view: the reads that the store must
+   * validate, and the changes to apply.
+   *
+   * @param instance the key of the committing instance, or empty for an operator. The store rejects
+   *     the changes if this instance is paused
+   * @param indexes the ids of the indexes for which the changes contain entries
+   * @param changes the changed rows, with at most one change per key
+   * @param reservation the reservation that the store records for this run if the commit has a
+   *     conflict. No reservation is recorded if its duration is 0
+   * @param version the version of the view in the application release that made the changes
+   * @param tables the names of the tables that this release declares, or empty for an operator
    */
   public record Transaction(
       Optional<String> instance,
@@ -259,8 +306,12 @@ public final class ProjectionRequests {
   }
 
   /**
-   * @param revision 0 if the row was absent
-   * @param rowBytes what the row adds to its view, apart from index entries
+   * A row that a transaction has read by its key. The commit has a conflict if the row's revision
+   * has changed since.
+   *
+   * @param revision the revision that was read, or 0 if the row did not exist
+   * @param rowBytes the number of bytes that the row contributes to the size of its view, excluding
+   *     index entries
    */
   public record RowRead(String key, long revision, int rowBytes) {
     public static RowRead of(Row row) {
@@ -269,19 +320,23 @@ public final class ProjectionRequests {
       return new RowRead(row.key(), row.revision(), bytes);
     }
 
-    /** About what it adds to a request. */
+    /** Returns the approximate number of bytes that a read of the given key adds to a request. */
     public static int bytesOf(String key) {
       return key.length() + 24;
     }
   }
 
   /**
-   * One page of a query that a handler has read. A row that enters the page or changes in it has a
-   * higher revision than all others, and one that only leaves it lowers the count. So these two
-   * numbers tell whether the page is still the same.
+   * A summary of one page of a query that a handler has read, with which the store checks at commit
+   * time that the page is unchanged.
    *
-   * @param end the position at which the next page begins; empty for the last page
-   * @param newest the highest revision of its rows; 0 if it has none
+   * <p>A row that is added to the page or changed in it has a higher revision than all rows that
+   * were read. If rows are only removed from the page, the count decreases. So the count and the
+   * highest revision are enough to detect any change.
+   *
+   * @param end the position at which the next page starts, or empty for the last page
+   * @param count the number of rows in the page
+   * @param newest the highest revision of the rows in the page, or 0 if the page is empty
    */
   public record RangeRead(RowRange range, Optional<Bytes> end, long count, long newest) {
     public static RangeRead of(RowRange range, RowPage page) {
@@ -289,19 +344,25 @@ public final class ProjectionRequests {
       return new RangeRead(range, page.next(), page.count(), newest);
     }
 
-    /** About what it adds to a request. */
+    /** Returns the approximate number of bytes that this read adds to a request. */
     public int bytes() {
       return 3 * (range.from().size() + range.to().size()) + 32;
     }
   }
 
   /**
-   * @param key see {@link RowKeys}
-   * @param value empty to delete the row
-   * @param indexKeys each is the id of an index and the row's value in it
+   * The write or deletion of one row.
+   *
+   * @param key the stored key of the row. See {@link RowKeys}
+   * @param value the serialized row, or empty to delete the row
+   * @param indexKeys the row's index keys. Each consists of the id of an index and a value of the
+   *     row in that index
    */
   public record RowChange(String key, Optional<Payload> value, List<Bytes> indexKeys) {
-    /** About what it adds to a batch. */
+    /**
+     * Returns the approximate number of bytes that the row and its index entries add to a write
+     * batch.
+     */
     public int bytes() {
       var keyBytes = key.length() + 40;
       var bytes = keyBytes;
@@ -315,28 +376,42 @@ public final class ProjectionRequests {
     }
   }
 
-  /** Only the first has changed offsets or rows. */
+  /**
+   * The result of a commit. For every value except {@code COMMITTED}, the stored offsets and rows
+   * are unchanged.
+   */
   public enum Outcome {
     COMMITTED,
-    /** A row or a range has changed since it was read. */
+    /** A row or a range of rows has changed since the transaction read it. */
     CONFLICT,
-    /** Another run has a {@link Reservation}. */
+    /** Another run holds a {@link Reservation}, which lets that run commit first. */
     BLOCKED,
     TOO_LARGE,
-    /** Another run of the instance, or an operator, has changed an offset. */
+    /**
+     * Another run of the instance, or an operator, has changed one of the offsets since the caller
+     * read it.
+     */
     OFFSET_MOVED,
-    /** A release with a higher version of the view has written one of the rows. */
+    /**
+     * An application release with a higher version of the view has written one of the rows that the
+     * transaction reads or changes.
+     */
     NEWER_ROW,
-    /** The projection was paused, rebuilt or dropped, or the instance has other slices now. */
+    /**
+     * The projection was paused, rebuilt or dropped, the build is frozen for a rebuild, or the
+     * instance was retired or now has other slices.
+     */
     INTERRUPTED
   }
 
   /**
-   * Replaces the index entries of the next rows, as many as fit one batch. It leaves a row alone
-   * that was written meanwhile. The result is false if the state of the indexes has changed.
+   * Performs one step of a backfill, which adds the existing rows of a view to new indexes. The
+   * request replaces the index entries of the given rows, as many as fit in one batch, and skips
+   * any row that has been written since it was read. The result is false if the state of the
+   * indexes has changed or the build has been discarded.
    *
-   * @param basedOn see {@link Indexes#changedAt}
-   * @param next the key at which the backfill goes on; empty after the last row
+   * @param basedOn the value of {@link Indexes#changedAt} that the caller has read
+   * @param next the key at which the backfill continues, or empty after the last row
    */
   public record Backfill(
       String name, long buildNumber, long basedOn, List<IndexedRow> rows, Optional<Bytes> next)
@@ -373,9 +448,12 @@ public final class ProjectionRequests {
   public record IndexedRow(String key, long revision, List<Bytes> indexKeys) {}
 
   /**
-   * Pauses or resumes an instance, or all. The result is whether they are paused afterwards.
+   * Pauses or resumes one instance, or all instances. The result is true if they are paused
+   * afterwards.
    *
-   * @param basedOn the request does nothing unless this is the {@link Pause#at} that counts
+   * @param key the key of the instance, or empty for all instances
+   * @param basedOn the {@link Pause#at} of the pause state that the caller has read. The request
+   *     does nothing if another pause state is now in effect
    */
   public record SetPaused(String name, Optional<String> key, boolean isPaused, long basedOn)
       implements Write<Boolean> {
@@ -386,13 +464,16 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Begins, advances or cancels the rebuild of a view. The result is the header afterwards.
+   * Starts, advances or cancels the rebuild of a view. The result is the projection's header
+   * afterwards.
    *
-   * @param buildNumber that the rebuild fills; {@link Header#nextBuildNumber} to begin one, which
-   *     replaces a rebuild in progress. With any other, the request does nothing
-   * @param thaws the {@link ProjectionState.Rebuild#thaws} that the caller has read. With any other
-   *     number, {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing. After a thaw the served
-   *     generation has moved on, so an earlier check no longer shows that the rebuild has caught up
+   * @param buildNumber the build that the rebuild fills, or {@link Header#nextBuildNumber} to start
+   *     a rebuild, which replaces any rebuild in progress. With any other number, the request does
+   *     nothing
+   * @param thaws the value of {@link ProjectionState.Rebuild#thaws} that the caller has read. If
+   *     the stored value differs, {@code FREEZE}, {@code SWITCH} and {@code THAW} do nothing. The
+   *     served build processes further events after a thaw, so an earlier check no longer proves
+   *     that the rebuild has caught up
    */
   public record ChangeRebuild(String name, long buildNumber, Step step, int thaws)
       implements Write<Header> {
@@ -403,14 +484,22 @@ public final class ProjectionRequests {
 
     public enum Step {
       BEGIN,
-      /** Stops the served generation. A rebuild may also begin with this step. */
+      /**
+       * Freezes the served build, so that it commits no further envelopes. A rebuild may also start
+       * with this step.
+       */
       FREEZE,
-      /** Serves the new generation. It does nothing unless the old one is frozen. */
+      /**
+       * Makes the new build the served build. This step does nothing unless the old build is
+       * frozen.
+       */
       SWITCH,
       CANCEL,
-      /** Lets a frozen generation take envelopes again. The rebuild goes on. */
+      /** Lets the frozen served build process envelopes again. The rebuild continues. */
       THAW,
-      /** An operator's switch, which serves the new generation without a freeze. */
+      /**
+       * Makes the new build the served build at an operator's request, without requiring a freeze.
+       */
       FINISH
     }
 
@@ -421,9 +510,12 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Lets older releases overwrite the rows of newer ones, until a newer one starts again.
+   * Lets older application releases overwrite the rows that newer releases have written, until an
+   * instance of a newer release starts again. An operator sends this request after rolling back a
+   * deployment.
    *
-   * @param version the request does nothing in a generation whose newest release is above it
+   * @param version the highest version of the view to roll back. The request does not affect a
+   *     build in which a release with a higher version has started
    */
   public record RollBack(String name, int version) implements Write<Done> {
     @Override
@@ -433,8 +525,12 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Ends the served generation with all its rows and offsets, unless it has ended already. It also
-   * ends a rebuild.
+   * Discards the served build with all its rows and offsets, and cancels any rebuild in progress.
+   *
+   * @param buildNumber the build to discard. The request does nothing if this is no longer the
+   *     served build
+   * @param drops true to drop the projection, false to replace the build with an empty build in
+   *     which the projection processes all events again
    */
   public record Clear(String name, long buildNumber, boolean drops) implements Write<Done> {
     @Override
@@ -444,8 +540,11 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Reads the state of a projection, with one instance and the offsets that it may use, or with
-   * all.
+   * Reads the state of a projection.
+   *
+   * @param key the key of one instance, or empty to read all instances and offsets. With a key, the
+   *     result contains only that instance, its offset and the offsets of partitions, which all
+   *     instances share
    */
   public record ReadProjection(String name, Optional<String> key, boolean mayBeStale)
       implements Read<ProjectionState> {
@@ -456,9 +555,9 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Reads the states of a group's projections.
+   * Reads the states of all projections that one event group stores.
    *
-   * @param slice any slice of the group
+   * @param slice any slice that belongs to the event group
    */
   public record ListProjections(int slice, boolean mayBeStale)
       implements ProjectionRequest<List<ProjectionState>> {
@@ -469,10 +568,10 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Lists the names of a group's projections, also dropped ones, whose deleted rows still have
-   * keys.
+   * Lists the names of the projections in one event group that have discarded builds whose keys
+   * have not been physically removed yet. The list includes dropped projections.
    *
-   * @param slice any slice of the group
+   * @param slice any slice that belongs to the event group
    */
   public record ListUnswept(int slice) implements ProjectionRequest<List<String>> {
     @Override
@@ -482,8 +581,8 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Lets an instance skip the envelope at an offset, if it fails on it again. The result is false
-   * if the generation has ended.
+   * Allows an instance to skip the envelope at the given offset if the instance fails on that
+   * envelope again. The result is false if the build has been discarded.
    */
   public record OrderSkip(String name, long inBuild, String instance, String offset)
       implements Write<Boolean> {
@@ -493,7 +592,10 @@ public final class ProjectionRequests {
     }
   }
 
-  /** Reads the listed skips of a generation, in no useful order; none if it has ended. */
+  /**
+   * Reads the stored list of the envelopes that a build has skipped, in no particular order. The
+   * result is empty if the build has been discarded.
+   */
   public record ReadSkips(String name, long inBuild) implements Read<List<SkipRecord>>, Load {
     @Override
     public List<SkipRecord> answerBy(ProjectionRequestHandler.OfRead handler) {
@@ -502,12 +604,15 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Waits until the served generation of a view has passed a goal.
+   * Waits until the served build of a view includes the events that a {@link WaitGoal} describes.
    *
-   * @param isOnlyGroup whether the view's group has all events, so that its leader can look them
-   *     up. Otherwise the goal of an event must have its place
-   * @param entries that the caller has found in other groups, and that the view must pass
-   * @param holdMillis after this time, the leader replies with the obstacle
+   * @param isOnlyGroup true if the event group that stores the view also stores all events, so that
+   *     its leader can look them up. If false, the caller must already have looked up the location
+   *     of a {@link WaitGoal.Event}
+   * @param entries the unprocessed entries that the caller has found in other event groups, and
+   *     that the view must process
+   * @param holdMillis the maximum time for which the leader holds the request. After that time, the
+   *     leader replies with the reason why the goal has not been reached
    */
   public record AwaitView(
       String name, WaitGoal goal, boolean isOnlyGroup, List<Waiting> entries, long holdMillis)
@@ -529,12 +634,15 @@ public final class ProjectionRequests {
   }
 
   /**
-   * The view includes the goal if the reply has neither an obstacle nor a state.
+   * The response to {@link AwaitView}. The view includes the goal if both {@code obstacle} and
+   * {@code state} are empty.
    *
-   * @param goal with its offset, if the leader has looked that up
-   * @param state present if the leader knows of no obstacle, but leaves the decision to the caller
-   * @param hasSkipped whether the state has a listed skip that the goal {@linkplain
-   *     WaitGoal.Event#mayLack may lack}
+   * @param goal the goal of the request, with its offset filled in if the leader has looked it up
+   * @param obstacle the reason why the view does not include the goal yet, if the leader knows one
+   * @param state the state of the projection, present if the leader has found no obstacle but
+   *     leaves the final decision to the caller
+   * @param hasSkipped true if the projection's list of skipped envelopes has an entry that
+   *     {@linkplain WaitGoal.Event#mayLack may concern the goal}
    */
   public record WaitReply(
       WaitGoal goal,
@@ -555,8 +663,12 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Stores that a generation lacks events: see {@link ProjectionGap}. A forced rebuild names the
-   * generation that it is about to begin. For one that has ended, the request does nothing.
+   * Records that a build is missing events. See {@link ProjectionGap}.
+   *
+   * @param buildNumber the affected build. A forced rebuild passes the number of the build that it
+   *     is about to start. The request does nothing if the build has been discarded
+   * @param isAccepted true if the application or an operator accepts that the events removed so far
+   *     are missing, false to mark the build as having missed events
    */
   public record RecordGap(String name, long buildNumber, boolean isAccepted)
       implements Write<Done> {
@@ -567,11 +679,12 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Fixes the start of a source: see {@link SourceStarts}. The request does nothing if the source
-   * has a start, or if the generation has ended.
+   * Stores the start of a tag or entity type, which is the offset up to which the build ignores
+   * removed entities (see {@link SourceStarts}). The request does nothing if that source already
+   * has a start, or if the build has been discarded.
    *
-   * @param basedOn the request also does nothing unless this is {@link
-   *     SourceStarts#firstOfOtherTags}
+   * @param basedOn the value of {@link SourceStarts#firstOfOtherTags} that the caller has read. The
+   *     request also does nothing if that value has changed
    */
   public record FixStart(String name, long inBuild, ProjectionGap.Start start, long basedOn)
       implements Write<Done> {
@@ -582,8 +695,9 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Stores that an instance of a view could not begin because of a gap, so that readers get an
-   * error. The request does nothing if the feed has been recorded as a source meanwhile.
+   * Records that an instance of a view could not start because of a gap, so that reads of the view
+   * fail instead of returning partial results. The request does nothing if the feed has meanwhile
+   * been recorded as a source.
    */
   public record RecordRejection(String name, long inBuild, ProjectionGap.Rejection rejection)
       implements Write<Done> {
@@ -594,14 +708,21 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Stores an operator's consent to a gap that a generation may turn out to have, or makes an
-   * accepted gap of it. It names the generation as {@link RecordGap} does.
+   * Records an operator's advance consent to a gap that a build may turn out to have, or converts
+   * that consent into an accepted gap. The build number has the same meaning as in {@link
+   * RecordGap}.
    */
   public record ChangeConsent(String name, long buildNumber, Step step) implements Write<Done> {
     public enum Step {
-      /** A rebuild is forced, and some of its sources are not known yet. */
+      /**
+       * Records the consent. This step is used when an operator forces a rebuild and no gap is
+       * known, because the store may not know all sources of the rebuild yet.
+       */
       GIVE,
-      /** An instance finds that its source lacks events. */
+      /**
+       * Converts the consent into an accepted gap. This step is used when an instance finds that
+       * events of its source are missing.
+       */
       USE
     }
 
@@ -612,9 +733,10 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Reads the rows of the first keys, as many as fit one page. An absent row has no value.
+   * Reads rows by their keys, in the given order, until the page is full. A row that does not exist
+   * is returned without a value.
    *
-   * @param keys at least one
+   * @param keys the stored keys of the rows. The list must not be empty
    */
   public record ReadRows(String name, long inBuild, List<String> keys) implements Read<RowPage> {
 
@@ -634,11 +756,11 @@ public final class ProjectionRequests {
   }
 
   /**
-   * Reads rows for a handler whose own replica is behind. The leader does not confirm its
-   * leadership, so the rows may be outdated like those of a follower. The result is empty if the
-   * leader's data lacks the last commit of the handler's run.
+   * Reads rows from the leader for a handler whose local replica is behind. The leader does not
+   * confirm its leadership with a quorum, so the rows may be outdated, like rows from a follower.
+   * The result is empty if the leader's data does not contain the last commit of the handler's run.
    *
-   * @param lastCommit any of the offsets that the run has stored with its latest transaction
+   * @param lastCommit any one of the offsets that the run stored with its latest transaction
    */
   public record ReadRowsWithoutQuorum(ReadRows rows, StoredOffset lastCommit)
       implements Read<Optional<RowPage>> {
@@ -669,14 +791,17 @@ public final class ProjectionRequests {
   }
 
   /**
-   * @param revision is above that of each row which an earlier commit has written; 0 if the row is
-   *     absent
+   * A row of a view, as a read returns it.
+   *
+   * @param revision the revision of the row, which is higher than the revision of every row that an
+   *     earlier commit wrote, or 0 if the row does not exist
    */
   public record Row(String key, long revision, Optional<Payload> value) {}
 
   /**
-   * Reads a page for each of the first scans, at least one, until their bytes fill a reply. It
-   * fails with a {@link SequenceConflict} if an index is not complete.
+   * Reads one page for each scan, in the given order, until the response is full. The response has
+   * a page for at least the first scan. The request fails with a {@link SequenceConflict} if a scan
+   * uses an index that is not complete.
    */
   public record ScanRows(String name, long inBuild, List<Scan> scans)
       implements Read<List<RowPage>>, Load {
@@ -692,35 +817,50 @@ public final class ProjectionRequests {
   }
 
   /**
-   * @param limit the most rows, from 1
+   * A request for one page of a range of rows.
+   *
+   * @param limit the maximum number of rows in the page, at least 1
    */
   public record Scan(RowRange range, Detail detail, int limit) {}
 
-  /** What a page has of its rows. */
+  /**
+   * How much a page contains about its rows: only their number, their keys, or their keys and
+   * values.
+   */
   public enum Detail {
     COUNT,
-    /** The rows lack their values. */
+    /** The page contains the rows without their values. */
     KEYS,
     VALUES
   }
 
   /**
-   * @param positions of the rows of a scan
-   * @param next the position of the first row that the page of a scan has no room for
+   * One page of the result of {@link ReadRows} or {@link ScanRows}.
+   *
+   * @param positions for a scan, the position of each returned row (see {@link RowRange}). Empty
+   *     for a read by keys
+   * @param next for a scan, the position of the first row that did not fit in the page. Empty if
+   *     there is no such row
    */
   public record RowPage(
       PageSource source, long count, List<Row> rows, List<Bytes> positions, Optional<Bytes> next) {}
 
   /**
-   * What a page was read from.
+   * Describes the state of the view from which a page was read. A reader uses it to detect that the
+   * view was cleared between two pages, or that a large commit was applied between them.
    *
-   * @param clearedIn see {@link Header#clearedIn}
-   * @param largeChange see {@link ViewState.LargeChange#number}
-   * @param keyType of the table of its range or its first key; empty if there is no such table
+   * @param clearedIn the view's {@link Header#clearedIn}
+   * @param largeChange the view's {@link ViewState.LargeChange#number}
+   * @param keyType the key type of the table to which the scanned range or the first requested key
+   *     belongs, or empty if there is no such table
    */
   public record PageSource(long clearedIn, long largeChange, Optional<String> keyType) {}
 
-  /** Reads a page of the first or the last rows of a table, with their stored index keys. */
+  /**
+   * Reads one page of the first or the last rows of a table, with their stored index keys. A
+   * starting instance uses the sample to check that its index functions still compute the same
+   * keys.
+   */
   public record SampleRows(String name, long inBuild, String table, boolean isFromEnd)
       implements Read<RowSample>, Load {
     @Override
@@ -730,13 +870,16 @@ public final class ProjectionRequests {
   }
 
   /**
-   * @param completeIndexes the ids of the indexes for which all rows have their keys
+   * The response to {@link SampleRows}.
+   *
+   * @param completeIndexes the ids of the indexes that have entries for all rows
    */
   public record RowSample(List<String> completeIndexes, List<RowChange> rows) {}
 
   /**
-   * Creates a projection with its instances and offsets; commits then add the rows. It does nothing
-   * if the projection exists, or has another generation than {@code state}.
+   * Creates a projection with its instances and offsets, as part of an import. Later commits add
+   * the rows. The request does nothing if the projection exists, or if its stored build number
+   * differs from that of {@code state}.
    */
   public record ImportProjection(ProjectionState state) implements Write<Done> {
     @Override

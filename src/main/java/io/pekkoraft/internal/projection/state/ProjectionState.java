@@ -8,14 +8,24 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What the store has of one projection, apart from its rows. A projection is known by its name, and
- * has an instance for each key of its {@code ProjectionId}s. Its rows and offsets belong to a
- * <em>generation</em>. Readers get the <em>served</em> one, and a rebuild fills the next beside it.
+ * Everything that the event store keeps for one projection, except the rows of its view. A
+ * projection is identified by its name, and has one instance for each key of its {@code
+ * ProjectionId}s.
  *
- * @param view empty if the projection stores only offsets, or has not started in this generation
- * @param formerSources what the generation before it has read, if this one was served before any
- *     instance had started in it
- * @param rebuilding the state of the generation that a rebuild is filling beside this one
+ * <p>The offsets and rows of a projection belong to a <em>build</em>, which starts when the
+ * projection is created or rebuilt. Readers see the <em>served</em> build. The rebuild of a view
+ * fills a second build next to the served build, and the readers switch to it when it has caught
+ * up. An object of this class describes one build, and refers to the second build through {@code
+ * rebuilding}.
+ *
+ * @param view the state of the view, or empty if the projection stores only offsets or has not
+ *     started in this build
+ * @param skips the summary of the envelopes that the build has skipped
+ * @param gap the information about deleted events that the build has missed
+ * @param formerSources the tags and entity types that the previous build read, if this build became
+ *     the served build before any instance had started in it
+ * @param rebuilding the state of the build that a rebuild is filling next to this build, or empty
+ *     if there is no such build
  */
 public record ProjectionState(
     String name,
@@ -47,18 +57,20 @@ public record ProjectionState(
   }
 
   /**
-   * The part that outlasts a rebuild.
+   * The part of a projection's state that is stored once for all builds, and so survives a rebuild.
    *
-   * @param buildNumber is part of all other keys, so raising it clears any number of them at once
-   * @param pause of all instances
-   * @param clearedIn the last generation that has been served empty. A query may go on across the
-   *     switch of a rebuild, but not across a drop
+   * @param buildNumber the number of the build. It is part of all other stored keys of the
+   *     projection, so increasing it discards any number of keys at once
+   * @param pause the latest request to pause or resume all instances
+   * @param clearedIn the number of the latest build that was empty when it became the served build.
+   *     A paged query compares this number, so that it can continue across the switch to a rebuild
+   *     but not across a drop
    */
   public record Header(
       long buildNumber, Origin origin, Pause pause, long clearedIn, Rebuild rebuild) {
     public static final Header NONE = new Header(0, Origin.NONE, Pause.NEVER);
 
-    /** Of a generation that is served from its beginning. */
+    /** Creates the header of a build that is served from its start, while it is still empty. */
     public Header(long buildNumber, Origin origin, Pause pause) {
       this(buildNumber, origin, pause, buildNumber, Rebuild.NEVER);
     }
@@ -68,25 +80,33 @@ public record ProjectionState(
     }
 
     /**
-     * The number of a cancelled rebuild is not used again, because its commits may be late. Of two
-     * live generations, one is even and one is odd, which lets two actors divide them.
+     * Returns the number for the next build. The number of a canceled rebuild is not reused,
+     * because commits of that rebuild may still arrive. The result is odd if this build's number is
+     * even, and vice versa, so that the two actors of an instance can each follow one build without
+     * coordination.
      */
     public long nextBuildNumber() {
       var unused = Math.max(buildNumber, rebuild.buildNumber()) + 1;
       return unused % 2 == buildNumber % 2 ? unused + 1 : unused;
     }
 
-    /** Whether a rebuild is filling this generation. */
+    /** Returns true if a rebuild is filling this build. */
     public boolean isOfRebuild() {
       return rebuild.phase() != Rebuild.Phase.NONE && rebuild.buildNumber() == buildNumber;
     }
 
-    /** Whether this generation takes no more envelopes, so that a rebuild can pass it. */
+    /**
+     * Returns true if this build is frozen: it commits no further envelopes, so that a rebuild can
+     * catch up with it.
+     */
     public boolean isFrozen() {
       return rebuild.phase() == Rebuild.Phase.SWITCHING && rebuild.buildNumber() != buildNumber;
     }
 
-    /** The header as the generation that is being filled has it, if there is one. */
+    /**
+     * Returns the header of the build that a rebuild is filling, or empty if no rebuild is in
+     * progress or this is already that build's header.
+     */
     public Optional<Header> ofRebuild() {
       return rebuild.phase() == Rebuild.Phase.NONE || rebuild.buildNumber() == buildNumber
           ? Optional.empty()
@@ -107,7 +127,7 @@ public record ProjectionState(
       return with(new Rebuild(filled, phase, continues ? rebuild.thaws() : 0));
     }
 
-    /** Undoes the freeze of the served generation. The rebuild goes on. */
+    /** Returns a header in which the served build is no longer frozen. The rebuild continues. */
     public Header thawed() {
       return with(new Rebuild(rebuild.buildNumber(), Rebuild.Phase.FILLING, rebuild.thaws() + 1));
     }
@@ -118,51 +138,63 @@ public record ProjectionState(
   }
 
   /**
-   * The latest rebuild of a view.
+   * The state of the latest rebuild of a view.
    *
-   * @param buildNumber that it fills
-   * @param thaws how often the served generation was frozen for a switch that was then abandoned
+   * @param buildNumber the number of the build that the rebuild fills
+   * @param thaws the number of times that the served build was frozen for a switch that was then
+   *     abandoned
    */
   public record Rebuild(long buildNumber, Phase phase, int thaws) {
     public static final Rebuild NEVER = new Rebuild(0, Phase.NONE, 0);
 
-    /** The ordinals are part of the format on disk. */
+    /** The phase of a rebuild. The ordinals are part of the on-disk format. */
     public enum Phase {
-      /** Both generations take envelopes. */
+      /** Both the served build and the new build process envelopes. */
       FILLING,
-      /** The served generation is frozen. */
+      /**
+       * The served build is frozen, so that the new build can catch up before the readers switch to
+       * it.
+       */
       SWITCHING,
-      /** Its generation is served, or it was cancelled. */
+      /**
+       * No rebuild is in progress. The latest rebuild, if there was one, has finished or was
+       * canceled.
+       */
       NONE
     }
   }
 
-  /** How the generation has begun. The ordinals are part of the format on disk. */
+  /** How a build was started. The ordinals are part of the on-disk format. */
   public enum Origin {
     /** The projection has never started, or was dropped. */
     NONE,
     CREATED,
     REBUILT,
     /**
-     * Version 0.3.0 has imported the projection with an edited source. It can't run until it is
-     * rebuilt.
+     * The projection was imported by version 0.3.0 from an export in which its source events had
+     * been edited. The projection cannot run until it is rebuilt.
      */
     OUTDATED
   }
 
   /**
-   * The last order to pause or to resume.
+   * The latest request to pause or resume a projection or an instance.
    *
-   * @param at the offset of its write
+   * @param at the offset of the write that stored the request, or 0 if there has been no request
    */
   public record Pause(boolean isPaused, long at) {
     public static final Pause NEVER = new Pause(false, 0);
   }
 
   /**
-   * @param sources the queries of this store that it reads; none if it has another source
-   * @param isGivenUp whether an operator has retired the instance with {@code ctl retire}. It keeps
-   *     its sources and its offset, so that it repeats no event if it starts again
+   * The stored state of one projection instance.
+   *
+   * @param key the key of the instance's {@code ProjectionId}
+   * @param sources the tags or slice ranges of this store that the instance reads. Empty if it
+   *     reads another source, such as Kafka
+   * @param ownership the slices for which the instance records the progress
+   * @param isGivenUp true if an operator has retired the instance with {@code ctl retire}. The
+   *     instance keeps its sources and its offset, so that it repeats no event if it starts again
    */
   public record Instance(
       String key, Pause pause, List<Feed> sources, SliceOwnership ownership, boolean isGivenUp) {
@@ -174,7 +206,7 @@ public record ProjectionState(
       return new Instance(key, pause, sources, ownership, next);
     }
 
-    /** An instance that has had no {@link SliceHandover}. */
+    /** Creates an instance that has not taken part in a {@link SliceHandover}. */
     public Instance(String key, Pause pause, List<Feed> sources) {
       this(key, pause, sources, SliceOwnership.of(sources));
     }
@@ -191,7 +223,10 @@ public record ProjectionState(
       return new Instance(key, pause, sources, next, isGivenUp);
     }
 
-    /** Whether one of its shares lies within its sources, so that its offset counts for it. */
+    /**
+     * Returns true if the given share (a slice range that the instance owns) is within the
+     * instance's sources, so that the instance's offset applies to it.
+     */
     public boolean reads(Share share) {
       return share.feed().without(sources).isEmpty();
     }
@@ -200,21 +235,26 @@ public record ProjectionState(
       return ownership.shares().stream().filter(this::reads).toList();
     }
 
-    /** Its slices of one query. A source with too many queries to record has all of them. */
+    /**
+     * Returns the slice ranges of a query that this instance owns. If the query is not among the
+     * recorded sources, because the source has too many queries to record, the result covers all
+     * slices of the query.
+     */
     public List<Share> sharesOf(Feed query) {
       return sources.contains(query)
           ? readShares().stream().flatMap(it -> it.within(List.of(query)).stream()).toList()
           : List.of(new Share(query, 0));
     }
 
-    /** The slices of its sources that other instances own. */
+    /** Returns the slice ranges of this instance's sources that other instances still own. */
     public List<Feed> missingSlices() {
       return Feed.without(sources.stream().filter(Feed::isBySlices).toList(), ownership.feeds());
     }
 
     /**
-     * Whether others have taken over all its work. It stays recorded, so that the revisions of its
-     * offset never repeat.
+     * Returns true if other instances have taken over all slices of this instance. The instance
+     * stays in the store, so that the revisions of its offset never repeat. This is different from
+     * {@code isGivenUp}, which an operator sets.
      */
     public boolean isRetired() {
       return !sources.isEmpty()
@@ -224,14 +264,17 @@ public record ProjectionState(
   }
 
   /**
-   * How far a source is processed.
+   * The stored offset of an instance or a partition, which records how far its source has been
+   * processed.
    *
-   * @param key of the instance or the partition
-   * @param isOfPartition whether it is an entry of a {@code MergeableOffset}. All instances share
-   *     those, because a partition of Kafka moves between them
-   * @param revision rises by one with each commit; 0 before the first
-   * @param run identifies the run of the instance that has committed it
-   * @param value empty before the first envelope
+   * @param key the key of the instance or the partition
+   * @param isOfPartition true if this is an entry of a {@code MergeableOffset}. All instances share
+   *     such entries, because a Kafka partition can move between instances
+   * @param revision a number that increases by one with each commit, and is 0 before the first
+   *     commit
+   * @param run the number of the instance's run that committed the offset, 0 if the offset was set
+   *     manually, or {@link SliceHandover#RUN}
+   * @param value the serialized offset, or empty before the first envelope
    */
   public record StoredOffset(
       String key, boolean isOfPartition, long revision, long run, Optional<Payload> value) {
@@ -244,12 +287,15 @@ public record ProjectionState(
     }
   }
 
-  /** This generation, and the one that a rebuild is filling. */
+  /** Returns this build, followed by the build that a rebuild is filling, if there is one. */
   public List<ProjectionState> live() {
     return rebuilding.map(next -> List.of(this, next)).orElse(List.of(this));
   }
 
-  /** The state of a generation, unless that has ended. */
+  /**
+   * Returns the state of the build with the given number, or empty if it is neither this build nor
+   * the build that a rebuild is filling.
+   */
   public Optional<ProjectionState> in(long buildNumber) {
     return live().stream().filter(it -> it.header.buildNumber() == buildNumber).findFirst();
   }
@@ -262,13 +308,15 @@ public record ProjectionState(
     return instance(key).orElse(new Instance(key, Pause.NEVER, List.of()));
   }
 
-  /** Adds an instance, or replaces the one with its key. */
+  /** Returns a copy with the given instance, which replaces any instance with the same key. */
   public ProjectionState with(Instance instance) {
     var others = instances.stream().filter(it -> !it.key().equals(instance.key()));
     return with(Stream.concat(others, Stream.of(instance)).toList(), offsets);
   }
 
-  /** Adds the offset of an instance, or replaces it. */
+  /**
+   * Returns a copy with the given offset, which replaces any previous offset of the same instance.
+   */
   ProjectionState with(StoredOffset offset) {
     var others = offsets.stream().filter(it -> !it.equals(offsetOf(offset.key())));
     return with(instances, Stream.concat(others, Stream.of(offset)).toList());
@@ -279,7 +327,10 @@ public record ProjectionState(
         name, header, view, nextInstances, nextOffsets, skips, gap, formerSources, rebuilding);
   }
 
-  /** The offset of an instance, as opposed to those of partitions. */
+  /**
+   * Returns the offset of the instance with the given key, or an initial offset if none is stored.
+   * The offsets of partitions are ignored.
+   */
   public StoredOffset offsetOf(String key) {
     return offsets.stream()
         .filter(it -> it.key().equals(key) && !it.isOfPartition())
@@ -287,14 +338,18 @@ public record ProjectionState(
         .orElse(StoredOffset.initial(key, false));
   }
 
-  /** Whether it has this revision of an offset, or a later one. */
+  /** Returns true if this state contains the given offset's revision or a later revision. */
   public boolean hasReached(StoredOffset offset) {
     return offsets.stream()
         .filter(it -> it.key().equals(offset.key()) && it.isOfPartition() == offset.isOfPartition())
         .anyMatch(it -> it.revision() >= offset.revision());
   }
 
-  /** Of the order to an instance and the order to all instances, the later one counts. */
+  /**
+   * Returns the pause state that is in effect for an instance, or for the whole projection if the
+   * key is empty. If there is both a request for the instance and a request for all instances, the
+   * later request applies.
+   */
   public Pause pauseOf(Optional<String> key) {
     return key.flatMap(this::instance)
         .map(Instance::pause)

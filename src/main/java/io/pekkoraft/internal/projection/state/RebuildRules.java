@@ -7,11 +7,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether the readers of a view may switch to its rebuild, once that has caught up.
- * Catching up is not enough: if the instance for one of four tags has not started, the rebuild has
- * caught up with all that it knows of, and lacks a quarter of the rows.
+ * Decides whether the readers of a view may switch to its rebuild once the rebuild has caught up. A
+ * rebuild fills a new build (a separate set of offsets and rows) while readers still use the served
+ * build.
  *
- * <p>Each method takes the state of the served generation, with all its instances.
+ * <p>Catching up is not enough, because the store learns the sources of a build only as its
+ * instances start. For example, if the instance for one of four tags has not started, the rebuild
+ * has caught up with all its known sources, but a quarter of its rows are missing.
+ *
+ * <p>A parameter named {@code served} is the state of the served build, and must contain all
+ * instances.
  */
 public final class RebuildRules {
   private static final String AN_INSTANCE = "an instance for each part of its source";
@@ -19,10 +24,11 @@ public final class RebuildRules {
   private RebuildRules() {}
 
   /**
-   * What the rebuild waits for, apart from catching up. The text names no tag, because it is shown
+   * Returns what the rebuild is waiting for, apart from catching up, or empty if nothing else
+   * prevents the switch. The text does not name any tag, because it is also shown to callers
    * without the admin token.
    *
-   * @param served must have a rebuild
+   * @param served the state of the served build. A rebuild must be in progress
    */
   public static Optional<String> obstacle(ProjectionState served) {
     var rebuild = served.rebuilding().orElseThrow();
@@ -49,22 +55,31 @@ public final class RebuildRules {
   }
 
   /**
-   * Whether the served generation can take envelopes beside its rebuild. With another source than
-   * this store it can't, because two consumers of one Kafka group would divide the records between
-   * the generations. It is then frozen for the whole rebuild.
+   * Returns true if the served build can continue to process envelopes during its rebuild. It
+   * cannot if its source is not this store, because, for example, two consumers in one Kafka
+   * consumer group would divide the records between the two builds. In that case the served build
+   * is frozen for the whole rebuild.
    */
   public static boolean canRunBesideRebuild(ProjectionState served) {
     return !SourcePositions.of(served).isEmpty() && !hasForeignSource(served);
   }
 
-  /** A tag or a topic does not tell which entity types must have an instance to replace it. */
+  /**
+   * Returns true if the served build reads an external source, or if it has a source that is not a
+   * slice range, such as a tag, while the rebuild reads only slice ranges. The sources cannot be
+   * compared in these cases, because a tag or a Kafka topic does not reveal which entity types the
+   * rebuild must read to replace it.
+   */
   private static boolean hasOtherKindOfSource(ProjectionState served) {
     return hasForeignSource(served)
         || !feedsOf(served).stream().allMatch(Feed::isBySlices)
             && feedsOf(served.rebuilding().orElseThrow()).stream().allMatch(Feed::isBySlices);
   }
 
-  /** The parts of the served generation's source that no instance of its rebuild reads yet. */
+  /**
+   * Returns the tags and slice ranges of the served build that no instance of its rebuild reads
+   * yet. The result is empty if no rebuild is in progress.
+   */
   public static List<Feed> unreadParts(ProjectionState served) {
     if (served.rebuilding().isEmpty()) {
       return List.of();
@@ -73,7 +88,10 @@ public final class RebuildRules {
     return feedsOf(served).stream().flatMap(feed -> feed.without(read).stream()).toList();
   }
 
-  /** Whether a generation has an offset that no query of this store has given it. */
+  /**
+   * Returns true if the build has an offset that did not come from a query of this store, such as
+   * the offset of a Kafka partition.
+   */
   public static boolean hasForeignSource(ProjectionState state) {
     return state.offsets().stream()
         .filter(offset -> offset.value().isPresent())

@@ -8,12 +8,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How the tables of a view share its keys. The stored key of a row begins with the name of its
- * table and a zero, and the id of an index with that name and a slash. So commits, backfills and
- * sweeps treat all tables as one. This is part of the format on disk.
+ * Encodes the table name into the row keys and index ids of a view, so that all tables of the view
+ * share one key space. Commits, backfills of indexes and the removal of deleted keys can then treat
+ * all tables as one.
+ *
+ * <p>The <em>stored key</em> of a row consists of the name of its table, a zero character and the
+ * row's key within the table. The id of an index starts with the name of its table and a slash. An
+ * <em>index key</em> consists of the id of an index, a zero byte and an indexed value. These
+ * encodings are part of the on-disk format.
  */
 public final class RowKeys {
-  /** The name of the table that a view declares with its own row type. */
+  /** The name of the unnamed table, whose row type is the type that the view itself declares. */
   public static final String UNNAMED = "";
 
   private RowKeys() {}
@@ -30,7 +35,10 @@ public final class RowKeys {
     return key.substring(key.indexOf('\0') + 1);
   }
 
-  /** For example, {@code orders/customer:text}. The unnamed table adds nothing. */
+  /**
+   * Returns the id that identifies an index within the whole view, for example {@code
+   * orders/customer:text}. An index of the unnamed table has no prefix.
+   */
   public static String indexId(String table, String idInTable) {
     return table.equals(UNNAMED) ? idInTable : table + '/' + idInTable;
   }
@@ -40,15 +48,19 @@ public final class RowKeys {
   }
 
   /**
-   * The index key that a row gets in place of its keys for an index, if those can't be computed. It
-   * begins with a zero, so it lies outside of all indexes. Like any index key it goes away when the
-   * row is rewritten or deleted.
+   * Returns the <em>failure key</em> of an index: the index key that is stored for a row whose real
+   * keys for that index cannot be computed. A failure key starts with a zero byte, so it is outside
+   * the key range of every index. Like any index key, it is removed when the row is rewritten or
+   * deleted.
    */
   public static Bytes failureKeyOf(String index) {
     return Bytes.wrap(RecordOutput.utf8('\0' + index + '\0'));
   }
 
-  /** The index that a key of {@link #failureKeyOf} names; empty for any other index key. */
+  /**
+   * Returns the id of the index if the given key was created by {@link #failureKeyOf}, or empty for
+   * any other index key.
+   */
   public static Optional<String> failedIndexOf(Bytes indexKey) {
     return indexKey.size() > 1 && indexKey.array()[indexKey.offset()] == 0
         ? Optional.of(
@@ -56,12 +68,12 @@ public final class RowKeys {
         : Optional.empty();
   }
 
-  /** The common beginning of an index's keys. */
+  /** Returns the prefix that all keys of the given index share. */
   public static byte[] startOfIndex(String index) {
     return RecordOutput.utf8(index + "\0");
   }
 
-  /** Among the index keys of one row, those of an index. */
+  /** Returns those index keys of a row that belong to the given index. */
   public static List<Bytes> keysInIndex(String index, List<Bytes> keys) {
     var start = Bytes.wrap(startOfIndex(index));
     return keys.stream()
@@ -70,7 +82,10 @@ public final class RowKeys {
         .toList();
   }
 
-  /** Whether a row may have several entries in the index. */
+  /**
+   * Returns true if one row may have several entries in the given index. Returns false if {@code
+   * index} is empty.
+   */
   public static boolean hasSeveralValues(Optional<String> index) {
     return index.filter(id -> id.contains("[]")).isPresent();
   }

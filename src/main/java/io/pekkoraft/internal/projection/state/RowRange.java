@@ -7,13 +7,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The rows that a query selects from one table, as a range of <em>positions</em>. The position of a
- * row is its {@linkplain RowKeys stored key} in UTF-8. In an index, that follows the index key.
+ * The rows that a query selects from one table of a view, as a range of <em>positions</em>. A
+ * position is the byte string by which the store sorts a row. In a query by key, it is the row's
+ * {@linkplain RowKeys stored key} in UTF-8. In a query by index, it is the index key followed by
+ * the stored key.
  *
- * @param index its id; empty for the order of the keys
- * @param to exclusive
- * @param start the position at which an earlier page has ended. It never widens the range, so that
- *     a forged page token reveals no other rows
+ * @param index the id of the index, or empty for a query in key order
+ * @param from the lower bound, inclusive
+ * @param to the upper bound, exclusive
+ * @param start the position at which the query continues after an earlier page, or empty for the
+ *     first page. It never widens the range, so that a forged page token cannot reveal other rows
  */
 public record RowRange(
     String table,
@@ -23,7 +26,7 @@ public record RowRange(
     boolean isDescending,
     Optional<Bytes> start) {
 
-  /** All rows of a table, by their keys. */
+  /** Returns the range of all rows of a table, in key order. */
   public static RowRange of(String table, boolean isDescending) {
     var from = Bytes.wrap(RecordOutput.utf8(RowKeys.of(table, "")));
     var to = Bytes.wrap(RecordOutput.utf8(table + '\1'));
@@ -41,12 +44,12 @@ public record RowRange(
     return new RowRange(table, index, from, to, isDescending, Optional.of(position));
   }
 
-  /** The lowest position that is still to be read. */
+  /** Returns the inclusive lower bound of the positions that remain to be read. */
   public Bytes lower() {
     return start.filter(it -> !isDescending && it.compareTo(from) > 0).orElse(from);
   }
 
-  /** The lowest position above those that are still to be read. */
+  /** Returns the exclusive upper bound of the positions that remain to be read. */
   public Bytes upper() {
     return start
         .filter(it -> isDescending && it.compareTo(to) < 0)
@@ -54,14 +57,15 @@ public record RowRange(
         .orElse(to);
   }
 
-  /** Compares two positions in the order in which the query delivers them. */
+  /** Compares two positions in the order in which the query returns them. */
   public int compare(Bytes one, Bytes other) {
     return isDescending ? other.compareTo(one) : one.compareTo(other);
   }
 
   /**
-   * Whether a row is delivered at one of its index entries. If the range has several of them, that
-   * is only the first, also when they lie on different pages.
+   * Returns true if the query must return the row at the given position. A row can have several
+   * index entries within the range. It is then returned only at the first entry, even if the
+   * entries are on different pages.
    */
   public boolean isFirstEntry(Bytes position, String rowKey, List<Bytes> indexKeys) {
     return !RowKeys.hasSeveralValues(index)

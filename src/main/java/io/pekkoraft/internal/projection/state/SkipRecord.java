@@ -6,17 +6,20 @@ import io.pekkoraft.internal.store.Offsets;
 import java.util.Optional;
 
 /**
- * A reference to an envelope that a projection has passed without processing it. It is stored in
- * the commit of the offset that passes the envelope.
+ * A reference to an envelope that a projection has skipped, that is, passed without processing it.
+ * The store keeps a list of these records for operators. Each record is stored in the same commit
+ * as the offset that passes the envelope.
  *
- * <p>It has no payload and no message of an exception, so the erasure of an entity need not change
- * the list.
+ * <p>A record contains neither the payload nor the message of an exception, so erasing an entity's
+ * data does not require a change to the list.
  *
- * @param offset of the envelope, as the status shows an offset
- * @param cause the class of the exception; empty for {@link Reason#MOVED}
- * @param at in milliseconds since 1970
- * @param event identifies the event also after its deletion. Empty if the envelope is not from this
- *     store, if the source had already read further entries, or if version 0.3.0 has skipped it
+ * @param instance the key of the projection instance
+ * @param offset the offset of the envelope, in the text form that the status shows
+ * @param cause the class name of the exception, or an empty string for {@link Reason#MOVED}
+ * @param at the time of the skip, in milliseconds since 1970
+ * @param event the identity of the event, which stays available after the event is deleted. Empty
+ *     if the envelope does not come from this store, if the source had already read further entries
+ *     when the envelope arrived, or if version 0.3.0 wrote the record
  */
 public record SkipRecord(
     String instance, String offset, Reason reason, String cause, long at, Optional<Event> event) {
@@ -26,8 +29,10 @@ public record SkipRecord(
   }
 
   /**
-   * @param persistenceId qualified
-   * @param number the sequence number, or the revision of a durable state
+   * Identifies a skipped event or a skipped change of a durable state.
+   *
+   * @param persistenceId the persistence id, including its namespace prefix
+   * @param number the sequence number of the event, or the revision of the durable state
    */
   public record Event(String persistenceId, long number) {
     public static Event of(FeedPage.Entry entry) {
@@ -35,13 +40,22 @@ public record SkipRecord(
     }
   }
 
-  /** Who has decided. The ordinals are part of the format on disk. */
+  /**
+   * What caused the skip: the recovery strategy, an operator, a setting, or a move of the offset.
+   * The ordinals are part of the on-disk format.
+   */
   public enum Reason {
     STRATEGY,
     OPERATOR,
-    /** The setting {@code skip-unreadable}. */
+    /**
+     * The entry could not be deserialized, and the setting {@code skip-unreadable} allowed the
+     * skip.
+     */
     SETTING,
-    /** The instance was set to this offset, which may have passed or repeated many envelopes. */
+    /**
+     * The instance's offset was set manually or from an initial offset, which may have skipped or
+     * repeated many envelopes.
+     */
     MOVED
   }
 
@@ -50,11 +64,12 @@ public record SkipRecord(
   }
 
   /**
-   * Whether the skipped event may belong to an entity. If the entity was not recorded, the slice in
-   * the offset is the only evidence. A move of the offset skips no particular event: see {@link
-   * UnprocessedEvents}.
+   * Returns true if the skipped event may belong to the given entity. If the record does not
+   * identify the event, the only evidence is the slice that is encoded in the offset. Returns false
+   * for {@link Reason#MOVED}, because a move skips no particular event. {@link UnprocessedEvents}
+   * covers that case.
    *
-   * @param persistenceId qualified
+   * @param persistenceId the persistence id of the entity, including its namespace prefix
    */
   public boolean mayBeOf(String persistenceId) {
     if (reason == Reason.MOVED) {
@@ -68,7 +83,10 @@ public record SkipRecord(
             .orElse(true);
   }
 
-  /** The offset, if it is a number, as those of this store are. */
+  /**
+   * Returns the offset as a number, or empty if it is not numeric. The offsets of this store are
+   * numeric.
+   */
   public Optional<Long> number() {
     try {
       return Optional.of(Long.parseLong(offset));

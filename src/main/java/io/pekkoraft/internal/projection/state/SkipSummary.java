@@ -5,24 +5,32 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The summary of the {@link SkipRecord}s of one generation of a projection.
+ * A summary of the envelopes that one build of a projection has skipped since it was created or
+ * rebuilt, with the operators' pending requests to skip an envelope. The store keeps a {@link
+ * SkipRecord} for each skip until the list reaches its size limit, and only counts further skips.
  *
- * @param count of all of them
- * @param listed how many of them are stored
- * @param listedBytes the size of those
- * @param isMoved whether the offset of a view was set by hand, so that the view may lack events
- *     that are not listed, or have some twice
- * @param orders for an instance, the offset of the envelope that an operator lets it skip
+ * @param count the total number of skips
+ * @param listed the number of skips that are stored in the list
+ * @param listedBytes the total size of the records in the list
+ * @param isMoved true if the offset of a view was set manually or from an initial offset. The view
+ *     may then be missing events that are not listed, or may have processed some events twice
+ * @param orders for each instance key, the offset of the envelope that an operator has allowed the
+ *     instance to skip
  */
 public record SkipSummary(
     long count, int listed, int listedBytes, boolean isMoved, Map<String, String> orders) {
   public static final SkipSummary NONE = new SkipSummary(0, 0, 0, false, Map.of());
   public static final int MAX_LISTED = 1000;
 
-  /** Long keys or offsets end the list earlier, because it is read with one request. */
+  /**
+   * The maximum total size of the listed records, which is limited because the list is read with
+   * one request. With long keys or offsets, the list reaches this limit before {@link #MAX_LISTED}.
+   */
   private static final int MAX_LISTED_BYTES = 256 << 10;
 
-  /** Whether the list lacks some, which makes the projection incomplete. */
+  /**
+   * Returns true if some skips are missing from the list. The projection then counts as incomplete.
+   */
   public boolean hasUnlisted() {
     return count > listed;
   }
@@ -48,7 +56,10 @@ public record SkipSummary(
   }
 
   /**
-   * @param offset empty to remove the order
+   * Returns a copy in which an operator's skip request for the given instance is set or removed.
+   *
+   * @param offset the offset of the envelope that the instance may skip, or empty to remove the
+   *     request
    */
   public SkipSummary withOrder(String instance, Optional<String> offset) {
     var next = new TreeMap<>(orders);

@@ -13,24 +13,38 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Moves slices between the instances of a projection, so that their number can change in a rolling
- * deployment.
+ * Moves slices between the instances of a projection, so that the number of instances can change in
+ * a rolling deployment. The store applies these rules to the stored state when an instance
+ * registers its sources.
  *
- * <p>One offset for each instance does not suffice for that. Say that the slices 0-511 are
- * processed up to offset 70 and the others up to 90, and one instance replaces both. From 90 it
- * would miss events, and from 70 it would repeat some. So it takes each range as a {@link Share}
- * that remembers its offset, begins at 70, and skips the events of 512-1023 up to 90.
+ * <p>One offset per instance is not enough for such a change. Suppose that slices 0-511 are
+ * processed up to offset 70 and slices 512-1023 up to offset 90, and that one new instance replaces
+ * both old instances. Starting from 90, it would miss events, and starting from 70, it would repeat
+ * events. So the new instance takes over each slice range as a {@link Share}, which remembers how
+ * far that range is processed. The instance starts at 70, and skips the events of slices 512-1023
+ * up to 90.
  *
- * <p>Old and new instances run side by side for a while. If each took its slices when it starts,
- * they would take them from each other again and again. So an instance first asks the owner, and
- * takes the slices only if that does not answer in time. The clock affects only who does the work:
- * a handover raises the revisions of both offsets, which refuses all commits that are under way.
+ * <p>Old and new instances run side by side for a while. If each instance simply took its slices
+ * when it started, they would take the slices from each other again and again. So an instance first
+ * <em>asks</em> the current owner, by storing a timestamp in the owner's {@link SliceOwnership}. A
+ * running owner <em>answers</em> with a {@code ClaimSlices} request, which clears the timestamp.
+ * Slices that their owner still reads move only if the owner does not answer in time.
+ *
+ * <p>The clock affects only which instance does the work, and not correctness. A handover
+ * increments the revisions of both instances' offsets, so the store rejects all their commits that
+ * are in flight.
  */
 public final class SliceHandover {
-  /** How long an owner may take to answer. It looks for the question once a second. */
+  /**
+   * How long the owner of slices has to answer before another instance may take the slices. A
+   * running owner checks for such a request once per second.
+   */
   public static final long PATIENCE_MILLIS = 3000;
 
-  /** Stands for the run in an offset that a handover has written. */
+  /**
+   * The run number that marks a stored offset as written by this class rather than by a run of the
+   * instance.
+   */
   public static final long RUN = Long.MAX_VALUE;
 
   private final Instance before;
@@ -49,12 +63,14 @@ public final class SliceHandover {
   }
 
   /**
-   * Records that an instance is alive and reads these sources. It gets those of their slices that
-   * are free, and asks for the others.
+   * Returns the state after recording that an instance is alive and reads the given sources. The
+   * instance receives the slices of those sources that are free or whose owner has not answered in
+   * time, and asks the owners for the others.
    *
-   * @param state with all instances
-   * @param now in milliseconds since 1970
-   * @throws SequenceConflict if slices would have to move, and it is unknown how far they are read
+   * @param state the state of the build, with all instances
+   * @param now the current time, in milliseconds since 1970
+   * @throws SequenceConflict if slices would have to move, but it is unknown how far they have been
+   *     processed
    */
   public static ProjectionState claim(
       ProjectionState state, String key, List<Feed> sources, long now) {
@@ -62,22 +78,27 @@ public final class SliceHandover {
   }
 
   /**
-   * Marks an instance as given up. If it runs after all, the new revision of its offset ends its
-   * run, and the next run removes the mark.
+   * Returns the state in which an instance is marked as given up, that is, retired by an operator.
+   * If the instance is in fact running, the new revision of its offset interrupts its run, and its
+   * next run removes the mark.
    */
   public static ProjectionState giveUp(ProjectionState state, Instance instance) {
     return new SliceHandover(state, instance, instance.sources(), 0)
         .fenced(instance.withGivenUp(true), state.offsetOf(instance.key()).value());
   }
 
-  /** Whether an instance must claim its sources again, in order to ask or to answer. */
+  /**
+   * Returns true if the instance must send a {@code ClaimSlices} request, either to obtain slices
+   * that it does not own yet, or to answer another instance that has asked for its slices.
+   */
   public static boolean isUnderWay(Instance instance) {
     return instance.ownership().askedAt() != 0 || !instance.missingSlices().isEmpty();
   }
 
   /**
-   * Whether an instance that owns slices would begin to read a further entity type from its offset.
-   * That counts as a handover, so a run that lacks the type can't commit any more.
+   * Returns true if the given sources add an entity type to an instance that already owns slices,
+   * so that the instance would start to read that type from its current offset. Such a change is
+   * treated as a handover, so that a run without the new type can no longer commit.
    */
   public static boolean addsType(ProjectionState state, String key, List<Feed> sources) {
     var instance = state.instanceOrNew(key);
@@ -88,10 +109,13 @@ public final class SliceHandover {
   }
 
   /**
-   * Adjusts the shares of an instance whose offset an operator sets. If that goes back, all its
-   * slices go back to it. If it goes forward, it still skips what former owners have processed.
+   * Returns the state with the shares of an instance adjusted to an offset that an operator has
+   * set. If the offset moves backward, all slices that the instance reads go back to that offset.
+   * If it moves forward, the instance still skips the events that former owners of its slices have
+   * processed.
    *
-   * @throws SequenceConflict if it waits for slices, whose handover would replace the offset
+   * @throws SequenceConflict if the instance is waiting for slices, because their handover would
+   *     overwrite the offset
    */
   public static ProjectionState offsetSet(ProjectionState state, StoredOffset next) {
     var instance = state.instanceOrNew(next.key());
@@ -135,19 +159,27 @@ public final class SliceHandover {
       shares.addAll(current.within(sources));
       shares.addAll(current.without(sources));
     }
-    // The offset of a new instance is its initial one. Any other says nothing about further slices.
+    // Slices that never had an owner start at the instance's offset only if the instance has not
+    // read their entity type, as when the offset is a new instance's initial offset. Otherwise the
+    // offset shows no progress for these slices, so they start at 0.
     neverOwned.forEach(it -> shares.add(hasRead(it.feed()) ? it : it.atLeast(offsetOf(before))));
     return beginningAtLowestShare(ownerOf(shares));
   }
 
-  /** Takes the wanted slices that the other no longer reads, or all if it has not answered. */
+  /**
+   * Takes over the wanted slices that the other instance owns but no longer reads. Wanted slices
+   * that the other instance still reads are taken over only if it has not answered in time, and are
+   * asked for otherwise.
+   */
   private void takeFrom(Instance other, List<Feed> wanted) {
     var ownership = other.ownership();
     var isWanted = other.readShares().stream().anyMatch(share -> !share.within(wanted).isEmpty());
     var isSilent =
         ownership.askedAt() != 0 && Math.abs(now - ownership.askedAt()) >= PATIENCE_MILLIS;
 
-    var processedTo = isWanted ? offsetOf(other) : 0; // An unknown one is refused before the wait.
+    // Read the owner's offset now, so that an offset that is not a Sequence is rejected before the
+    // instance waits for an answer.
+    var processedTo = isWanted ? offsetOf(other) : 0;
 
     var kept = new ArrayList<Share>();
     for (var share : ownership.shares()) {
@@ -171,14 +203,19 @@ public final class SliceHandover {
     }
   }
 
-  /** An operator who has paused an instance expects that its events wait. */
+  /**
+   * Inherits the pause of the slices' former owner, because an operator who has paused an instance
+   * expects that its events are not processed.
+   */
   private void inheritPauseOf(Instance other) {
     if (other.pause().isPaused() && other.pause().at() > pause.at()) {
       pause = other.pause();
     }
   }
 
-  /** Whether the instance has kept its key, and reads other slices than before. */
+  /**
+   * Returns true if the instance, under the same key, now reads different slice ranges than before.
+   */
   private boolean hasOtherSlices() {
     return !sources.containsAll(bySlices(before.sources()))
         || bySlices(sources).stream().anyMatch(it -> hasRead(it) && !before.sources().contains(it));
@@ -188,7 +225,7 @@ public final class SliceHandover {
     return hasRead(before, feed);
   }
 
-  /** Whether an instance has read any slices of the feed's entity type. */
+  /** Returns true if the instance reads or owns any slices of the feed's entity type. */
   private static boolean hasRead(Instance instance, Feed feed) {
     return Stream.concat(instance.sources().stream(), instance.ownership().feeds().stream())
         .anyMatch(it -> it.inAllSlices().equals(feed.inAllSlices()));
@@ -207,7 +244,10 @@ public final class SliceHandover {
         owner, lowest == 0 ? Optional.empty() : Optional.of(SourcePositions.payloadOf(lowest)));
   }
 
-  /** Stores an instance with a new revision of its offset, so that its present run must end. */
+  /**
+   * Returns the state with the given instance and a new revision of its offset. The new revision
+   * makes the store reject further commits of the instance's current run.
+   */
   private ProjectionState fenced(Instance instance, Optional<Payload> offset) {
     var next = state.offsetOf(instance.key()).next(RUN, offset);
     var ownership = instance.ownership();
@@ -226,7 +266,11 @@ public final class SliceHandover {
                         + " set-offset`"));
   }
 
-  /** Its other queries share its offset, and would repeat or skip events. */
+  /**
+   * Rejects the handover if the instance also has a query that is not by slices. All queries of an
+   * instance share one offset, so changing that offset would make the other query repeat or skip
+   * events.
+   */
   private void requireOnlySlices(Instance instance) {
     if (!instance.sources().stream().allMatch(Feed::isBySlices)) {
       throw refusal("it also has a query that is not by slices. Keep its slices as they were");

@@ -5,18 +5,24 @@ import io.pekkoraft.internal.store.Feed.Share;
 import java.util.List;
 
 /**
- * The slices whose progress one instance of a projection records. Each slice of an entity type has
- * at most one owner, and changes it only by a {@link SliceHandover}.
+ * The slices that one instance of a projection owns, which means that the instance records how far
+ * they are processed. Each slice of an entity type has at most one owner, and the owner changes
+ * only through a {@link SliceHandover}.
  *
- * @param shares each lies either wholly within the instance's sources, or wholly outside them. The
- *     instance has read those outside in an earlier release, and keeps them for the next owner
- * @param changedAt the revision that the last handover has given to the instance's offset, or 0
- * @param askedAt when another instance has asked for some of the slices, in milliseconds since
- *     1970; 0 if the instance has answered since
+ * @param shares the owned slice ranges. Each range is either entirely within the instance's sources
+ *     or entirely outside them. A range outside the sources was read by the instance in an earlier
+ *     release of the application, and is kept for the next owner
+ * @param changedAt the revision that the last handover assigned to the instance's offset, or 0 if
+ *     there has been no handover
+ * @param askedAt the time at which another instance asked for some of the slices, in milliseconds
+ *     since 1970, or 0 if no such request is unanswered
  */
 public record SliceOwnership(List<Share> shares, long changedAt, long askedAt) {
 
-  /** Of an instance that has had no handover. */
+  /**
+   * Returns the ownership of an instance that reads the given sources and has not taken part in a
+   * handover.
+   */
   public static SliceOwnership of(List<Feed> sources) {
     return new SliceOwnership(
         Share.ofAll(sources.stream().filter(Feed::isBySlices).toList(), 0), 0, 0);

@@ -17,11 +17,24 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Tells how far a projection has read each part of its source. The lag, the deletions that wait for
- * a projection, and the status all rest on this one answer.
+ * Computes from the stored state how far a projection has processed each part of its source. The
+ * result is a list of <em>positions</em>. Each position has a feed (such as a tag, or a slice range
+ * of an entity type), the instance that reads the feed, and the offset up to which the feed is
+ * processed.
+ *
+ * <p>The lag, the retention of deleted events and the status of a projection are all derived from
+ * these positions. For example, if the only instance reads slices 0-511 of an entity type and is at
+ * offset 70, there is one position for those slices at 70, and one without an instance for slices
+ * 512-1023 at 0.
+ *
+ * <p>Positions are computed per build, which is the offsets and rows of a projection since it was
+ * created or since a rebuild started.
  */
 public final class SourcePositions {
-  /** How Pekko serializes a {@code Sequence}: the id of the serializer, and the manifest. */
+  /**
+   * The id of the Pekko serializer for a {@code Sequence} offset. {@link #SEQUENCE} is the
+   * manifest.
+   */
   private static final int QUERY_SERIALIZER = 39;
 
   private static final String SEQUENCE = "SEQ";
@@ -29,9 +42,10 @@ public final class SourcePositions {
   private SourcePositions() {}
 
   /**
-   * The positions of one generation. If it reads some slices of an entity type, the other slices
-   * are part of its source too, and so are its former sources. The result is empty until an
-   * instance has run a query of this store.
+   * Returns the positions of one build. If the build reads some slices of an entity type, the
+   * remaining slices of that type also have positions, without an instance. So do the sources of
+   * the previous build that this build has not started to read. Apart from those, the result is
+   * empty until an instance has run a query of this store.
    */
   public static List<Position> of(ProjectionState state) {
     var positions = new ArrayList<Position>();
@@ -51,7 +65,9 @@ public final class SourcePositions {
       }
     }
     Feed.without(types, owned).forEach(feed -> positions.add(uncovered(feed, 0)));
-    // Slices can't be given up while the projection reads other slices of their entity type.
+    // Keep a position for the slices of an instance that an operator has retired, as long as the
+    // projection reads other slices of the same entity type. Only a whole entity type can be given
+    // up.
     var givenUp = ofGivenUp(state);
     givenUp.stream()
         .filter(it -> types.contains(it.feed().inAllSlices()))
@@ -65,8 +81,8 @@ public final class SourcePositions {
   }
 
   /**
-   * Where the instances that an operator has retired have stopped. No deletion waits for these
-   * positions, and a view lacks the events after them.
+   * Returns the positions at which the instances that an operator has retired stopped. Deleted
+   * events are not retained for these positions, and a view does not contain the events after them.
    */
   public static List<Position> ofGivenUp(ProjectionState state) {
     return state.instances().stream()
@@ -75,14 +91,18 @@ public final class SourcePositions {
         .toList();
   }
 
-  /** Whether a feed may have entries of an entity. The tags of a swept event are unknown. */
+  /**
+   * Returns true if the feed may contain entries of the entity with the given persistence id. Any
+   * tag in the entity's namespace may, because the tags of an event are unknown once it has been
+   * physically removed.
+   */
   public static boolean mayHaveEntity(Feed feed, String id) {
     return Namespace.of(feed.name()).contains(id)
         && (!feed.isBySlices()
             || Namespace.local(feed.name()).equals(PersistenceIds.typeOf(Namespace.local(id))));
   }
 
-  /** The tags and entity types of one generation's source, each with all slices. */
+  /** Returns the tags and entity types that one build reads, each as a feed over all slices. */
   public static List<Feed> sourcesOf(ProjectionState state) {
     return sourcesOf(of(state));
   }
@@ -92,8 +112,9 @@ public final class SourcePositions {
   }
 
   /**
-   * The sources of a generation that the next one lacks. If that has only others, such as slices in
-   * place of tags, they replace the former ones.
+   * Returns the sources of the previous build that the next build does not read. If the next build
+   * reads only different sources, such as slices instead of tags, those count as a replacement, and
+   * the result is empty.
    */
   public static List<Feed> leftOut(List<Feed> former, List<Feed> next) {
     var isReplaced = !next.isEmpty() && next.stream().noneMatch(former::contains);
@@ -120,19 +141,22 @@ public final class SourcePositions {
     return new Position(feed, Optional.empty(), OptionalLong.of(offset));
   }
 
-  /** 0 before the first envelope, and empty for an offset that is no {@code Sequence}. */
+  /**
+   * Returns the number of a stored offset: 0 before the first envelope, and empty if the offset is
+   * not a {@code Sequence}.
+   */
   public static OptionalLong numberOf(StoredOffset offset) {
     return offset.value().map(SourcePositions::numberOf).orElse(OptionalLong.of(0));
   }
 
-  /** The number in a stored {@code Sequence}; empty for any other offset. */
+  /** Returns the number in a serialized {@code Sequence}, or empty for any other type of offset. */
   public static OptionalLong numberOf(Payload offset) {
     return offset.serializerId() == QUERY_SERIALIZER && offset.manifest().equals(SEQUENCE)
         ? OptionalLong.of(Math.max(0, Long.parseLong(new String(offset.bytes().toArray(), UTF_8))))
         : OptionalLong.empty();
   }
 
-  /** The stored form of a {@code Sequence}. */
+  /** Returns the serialized form of the {@code Sequence} with the given number. */
   public static Payload payloadOf(long offset) {
     var digits = Long.toString(offset).getBytes(UTF_8);
     return new Payload(QUERY_SERIALIZER, SEQUENCE, Bytes.wrap(digits));

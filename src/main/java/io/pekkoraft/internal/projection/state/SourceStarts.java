@@ -9,39 +9,58 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Decides which removed entities a generation ignores. An entity is <em>removed</em> by {@code
- * delete-entity} or {@code erase}. If each removal were a gap, all new views of an application that
+ * Decides which removed entities a build of a projection ignores. A build is the offsets and rows
+ * of a projection since it was created or since a rebuild started. An entity is <em>removed</em> by
+ * the commands {@code delete-entity} and {@code erase}.
+ *
+ * <p>Normally, a build has a <em>gap</em>, and is incomplete, if events were physically deleted
+ * before it had read them. If every removal counted as a gap, all new views of an application that
  * has ever erased a customer would be incomplete.
  *
- * <p>Each source, that is each tag or entity type, gets a <em>start</em>: the end of the store at a
- * time when the source is recorded, and no instance has read from it. The generation gets no event
- * of an entity that was removed up to the start, even if the event is still stored. Each later
- * removal waits for the generation, and is a gap if that wait is cut short. So a view has all of a
- * removed entity or nothing, unless it says that it is incomplete.
+ * <p>Each source, that is, each tag or entity type, therefore has a <em>start</em>. The start is
+ * the last offset of the store at a time when the source had been recorded, but no instance had
+ * read from it yet. The build receives no event of an entity that was removed up to the start, even
+ * if the event is still stored. The events of an entity that is removed later are retained until
+ * the build has processed them, and there is a gap if that retention is cut short. So a view
+ * contains either all or none of a removed entity's events, unless it reports that it is
+ * incomplete.
  *
  * <p>The start belongs to the source and not to an instance, so it survives a handover of slices.
- * Each method takes the state with all instances.
+ * The state that is passed to each method must contain all instances.
  */
 public final class SourceStarts {
-  /** Ignores no removal. Version 0.3.0 stored no start, so its sources have this one. */
+  /**
+   * The start with which a build ignores no removed entity. Version 0.3.0 did not store starts, so
+   * the sources that it has read have this start.
+   */
   public static final long BEGINNING = 0;
 
-  /** Stands for a start that is not fixed yet, and so will follow each removal up to now. */
+  /**
+   * A placeholder for a start that has not been stored yet. The actual start will be later than all
+   * removals so far, so this value ignores all of them.
+   */
   public static final long PENDING = NeededEvents.ALL_REMOVALS;
 
   private SourceStarts() {}
 
   /**
-   * Whether a generation has no predecessor whose results live on. A projection with an initial
-   * offset continues the work of another, and the rebuild of a projection without a view can't take
-   * back its earlier effects. Both may have processed a part of a removed entity, and need the
-   * rest.
+   * Returns true if a build starts from scratch, which means that no results of a predecessor
+   * remain in effect. Only such a build may ignore removed entities.
+   *
+   * <p>A projection with an initial offset continues the work of another projection, and the
+   * rebuild of a projection without a view cannot undo its earlier side effects. In both cases,
+   * some events of a removed entity may already have been processed, so the remaining events are
+   * needed too.
    */
   public static boolean isFromScratch(Origin origin, boolean hasView, boolean hasInitialOffset) {
     return origin == Origin.REBUILT ? hasView : !hasInitialOffset;
   }
 
-  /** The start of the source to which a feed belongs. */
+  /**
+   * Returns the start of the tag or entity type to which the feed belongs. If no start is stored,
+   * the result is {@link #PENDING} if the build has not read from that source yet, and {@link
+   * #BEGINNING} otherwise.
+   */
   public static long of(ProjectionState state, Feed feed) {
     return state.gap().startOf(feed).orElseGet(() -> isUnread(state, feed) ? PENDING : BEGINNING);
   }
@@ -56,7 +75,9 @@ public final class SourceStarts {
         .allMatch(it -> it.offset().equals(OptionalLong.of(0)));
   }
 
-  /** The events of a feed that a generation needs if it continues after an offset. */
+  /**
+   * Returns the events of a feed that a build still needs if it continues after the given offset.
+   */
   public static NeededEvents neededAfter(ProjectionState state, Feed feed, long offset) {
     return new NeededEvents(feed, offset, state.gap().acceptedTo(), of(state, feed));
   }
@@ -66,8 +87,9 @@ public final class SourceStarts {
   }
 
   /**
-   * The other tags of events that the instances read, if the source is such a tag. An entity has
-   * only one type, but its events may have several tags, whose starts differ.
+   * Returns the event tags other than {@code source} that the instances read, or an empty list if
+   * {@code source} is not an event tag. Only tags need this comparison: an entity has a single
+   * type, but its events may have several tags with different starts.
    */
   public static List<Feed> otherTags(ProjectionState state, Feed source) {
     return state.instances().stream()
@@ -78,7 +100,10 @@ public final class SourceStarts {
         .toList();
   }
 
-  /** The lowest start of the {@link #otherTags}; {@link #PENDING} if none has one. */
+  /**
+   * Returns the lowest start among the {@link #otherTags}, or {@link #PENDING} if none of them has
+   * a start.
+   */
   public static long firstOfOtherTags(ProjectionState state, Feed source) {
     return otherTags(state, source).stream().mapToLong(it -> of(state, it)).min().orElse(PENDING);
   }

@@ -3,18 +3,23 @@ package io.pekkoraft.internal.projection.state;
 import java.util.Optional;
 
 /**
- * Tells whether a generation may have passed events without processing them. Its offset alone does
- * not show that: if the handler fails on a customer's last event and the event is skipped, the
- * offset is behind the event, but the customer's rows still exist. A waiting reader and an erasure
- * therefore ask this class, and {@link SkipRecord#mayBeOf} for each listed skip.
+ * Determines whether a build of a projection (its offsets and rows since its creation or a rebuild)
+ * may have passed events without processing them.
+ *
+ * <p>The stored offset alone does not show this. For example, if the handler fails on the event
+ * that closes a customer's account and the event is skipped, the offset has passed the event, but
+ * the customer's rows still exist. A reader that waits for an event, and the erasure of an entity,
+ * therefore call this class, and also call {@link SkipRecord#mayBeOf} for each listed skip.
  */
 public final class UnprocessedEvents {
   private UnprocessedEvents() {}
 
   /**
-   * Returns why the generation may lack events without knowing whose they are.
+   * Returns the reason why the build may be missing events of entities that cannot be identified,
+   * or empty if there is no such reason.
    *
-   * @return the end of a sentence whose subject is the projection
+   * @return the predicate of a sentence whose subject is the projection, such as "has missed
+   *     deleted events"
    */
   public static Optional<String> ofAnyEntity(ProjectionState build) {
     if (build.gap().isMissed()) {

@@ -9,11 +9,18 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The numbers of a view, which change in one commit with its rows.
+ * The metadata of a view, which is a set of tables in the event store that a projection fills. It
+ * holds the sizes of the tables, the state of the indexes, and the data that coordinates the
+ * instances that write to the view. It is updated in the same commit as the rows.
  *
- * @param tables all that a release has declared in this generation, sorted by their names
- * @param lastWriter the run that has changed rows last; 0 for an operator
- * @param newest the release with the highest version that has started since the last rollback
+ * <p>There is one such record for each build, that is, for each set of rows since the view was
+ * created or a rebuild started. A <em>release</em> is one deployed version of the application, and
+ * a <em>run</em> is the execution of a projection instance from one start to the next restart.
+ *
+ * @param tables all tables that any release has declared in this build, sorted by name
+ * @param lastWriter the number of the run that changed rows last, or 0 if an operator did
+ * @param newest the release with the highest version of the view that has started since the last
+ *     rollback
  */
 public record ViewState(
     List<Table> tables,
@@ -32,9 +39,13 @@ public record ViewState(
           new LargeChange(0, 0));
 
   /**
-   * @param keyType such as {@code text+number}
-   * @param lacksEvents whether a release without the table has processed events
-   * @param bytes of its rows and index entries, with their keys and before compression
+   * The key type and the size of one table of a view.
+   *
+   * @param keyType the types of the parts of a key, such as {@code text+number}
+   * @param lacksEvents true if a release that does not declare this table has processed events, so
+   *     that the table may not reflect them
+   * @param bytes the size of the table's rows and index entries, including their keys and before
+   *     compression
    */
   public record Table(String name, String keyType, boolean lacksEvents, long rows, long bytes) {
     public Table(String name, String keyType) {
@@ -47,10 +58,12 @@ public record ViewState(
   }
 
   /**
-   * The latest commit that did not fit one Raft command.
+   * The latest commit that was too large for one Raft command. Such a commit is first stored in
+   * pieces, and then applied in several batches.
    *
-   * @param number no other such commit has it; 0 if there was none
-   * @param pieces how many it was staged in; 0 once all of them are applied
+   * @param number a number that is unique to the commit, or 0 if there has been no such commit
+   * @param pieces the number of pieces in which the commit was stored, or 0 once all pieces have
+   *     been applied
    */
   public record LargeChange(long number, int pieces) {
     public boolean isUnfinished() {
@@ -59,27 +72,34 @@ public record ViewState(
   }
 
   /**
-   * How a release of the application declares the view.
+   * How one release of the application declares the view.
    *
-   * @param version that the application gives, from 1
-   * @param shape a hash of the tables, and of the fields of their rows
+   * @param version the version number that the application has given the view, starting at 1
+   * @param shape a hash of the tables and of the fields of their rows
    */
   public record Release(int version, String shape) {
-    /** Of an operator, or of a projection without a view. */
+    /** The value for an operator's changes, and for a projection without a view. */
     public static final Release NONE = new Release(0, "");
   }
 
   /**
-   * Which secondary indexes can be trusted. Only the application can compute index entries, and
-   * during a rollout its nodes declare different indexes. An index is therefore complete only if
-   * every row was last written by a node that declares it.
+   * Tracks which secondary indexes of a view are complete, and can therefore answer queries.
    *
-   * @param declared the sorted ids of the indexes with which rows are written now
-   * @param backfillFrom the rows from this key on may have the entries of other declarations. It is
-   *     never the key of a deleted row, which an erasure must remove
-   * @param changedAt the offset of the last write that has changed any of the above
+   * <p>Only the application can compute index entries, and during a rolling deployment its nodes
+   * may declare different indexes. An index is therefore complete only if every row was last
+   * written by a node that declares the index. A <em>backfill</em> completes a new index by
+   * recomputing the index entries of the existing rows in key order.
+   *
+   * @param declared the sorted ids of the indexes for which entries are currently written
+   * @param complete the ids of the complete indexes
+   * @param backfillFrom the key at which the backfill continues, or empty if no backfill is
+   *     pending. The rows from this key on may have entries for a different set of indexes. It is
+   *     never the key of a deleted row, because an erasure must be able to remove every copy of
+   *     such a key
+   * @param changedAt the offset of the last write that changed the declared indexes or advanced the
+   *     backfill
    * @param failedRows for each index that has failed, the number of rows whose value in that index
-   *     could not be computed: see {@link RowKeys#failureKeyOf}. Such an index answers no query,
+   *     could not be computed (see {@link RowKeys#failureKeyOf}). Such an index answers no query,
    *     even if it is listed in {@code complete}
    */
   public record Indexes(
@@ -100,13 +120,16 @@ public record ViewState(
       return failedRows.containsKey(index);
     }
 
-    /** The complete indexes that have not failed. */
+    /** Returns the ids of the complete indexes that have not failed. */
     public List<String> usable() {
       return complete.stream().filter(id -> !hasFailed(id)).toList();
     }
 
     /**
-     * @param changes for each index, by how many rows its number of failed rows changes
+     * Returns a copy with updated numbers of failed rows.
+     *
+     * @param changes for each index, the number to add to its count of failed rows, which may be
+     *     negative
      */
     public Indexes plusFailedRows(Map<String, Long> changes) {
       var next = new TreeMap<>(failedRows);
@@ -125,11 +148,15 @@ public record ViewState(
   }
 
   /**
-   * Lets one run commit next, because it keeps losing to other instances that change the same rows.
-   * Of several such runs, the one that has waited longest goes first. Times are in milliseconds;
-   * wrong clocks make it less fair, and no less safe.
+   * Gives one run the right to commit next, because its transactions keep conflicting with other
+   * instances that change the same rows. If several runs need a reservation, the run that has
+   * waited longest goes first. All times are in milliseconds. Wrong clocks can reduce fairness, but
+   * do not affect correctness.
    *
-   * @param duration after which the others go on, because the run may have died
+   * @param waitingSince the time of the run's first attempt to commit the transaction
+   * @param madeAt the time at which the store recorded the reservation
+   * @param duration the time after which the reservation expires, so that other runs can continue
+   *     if the reserving run has died
    */
   public record Reservation(long run, long waitingSince, long madeAt, long duration) {
     public boolean blocks(Reservation other, long now) {
@@ -151,18 +178,28 @@ public record ViewState(
     return tables.stream().filter(it -> it.name().equals(name)).findAny();
   }
 
-  /** Whether an index has all rows of its table, as any index of an empty table does. */
+  /**
+   * Returns true if the index contains all rows of its table. Every index of an empty table is
+   * complete.
+   */
   public boolean isComplete(String index) {
     return indexes.complete().contains(index) && !indexes.hasFailed(index)
         || table(RowKeys.tableOfIndex(index)).filter(it -> it.rows() > 0).isEmpty();
   }
 
-  /** The state in which rows are written with these indexes, from the write at an offset on. */
+  /**
+   * Returns the state in which rows are written with the given indexes, starting with the write at
+   * the given offset. If these differ from the declared indexes, a backfill of the existing rows
+   * starts at the first row.
+   */
   public ViewState declaring(List<String> ids, long offset) {
     return ids.equals(indexes.declared()) ? this : refilling(ids, offset);
   }
 
-  /** Like {@link #declaring}, but the backfill begins at the first row in any case. */
+  /**
+   * Returns the same state as {@link #declaring}, except that the backfill restarts at the first
+   * row even if the declared indexes are unchanged.
+   */
   public ViewState refilling(List<String> ids, long offset) {
     var complete = ids.stream().filter(this::isComplete).toList();
     var backfillFrom = Optional.of(Bytes.EMPTY).filter(it -> rows() > 0);
@@ -170,9 +207,9 @@ public record ViewState(
   }
 
   /**
-   * The state after a release with these tables has processed events, which all other tables then
-   * lack. The start of a release can't decide that, because two releases may both start before the
-   * first event.
+   * Returns the state after a release that declares only the given tables has processed events. All
+   * other tables are marked as missing events. This cannot be decided when a release starts,
+   * because two releases may both start before the first event is processed.
    */
   public ViewState writtenWithOnly(List<String> declared) {
     var next = this;
@@ -185,7 +222,7 @@ public record ViewState(
     return next;
   }
 
-  /** Adds a table, or replaces the one with its name. */
+  /** Returns a copy with the given table, which replaces any table with the same name. */
   public ViewState with(Table table) {
     var others = tables.stream().filter(it -> !it.name().equals(table.name()));
     var all = Stream.concat(others, Stream.of(table)).sorted(Comparator.comparing(Table::name));

@@ -14,11 +14,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a reader wants a view to include. All names are qualified.
+ * The events that a view must have processed before a waiting reader may continue. The goal is
+ * either one event of an entity ({@link Event}) or all writes that were acknowledged when the wait
+ * started ({@link Current}).
  *
- * <p>The store learns the source of an instance only when that starts. So a view that has read tag
- * "a" to its end may still lack all of tag "b", and nothing in the store tells that. A goal
- * therefore says which feeds the view must read, and is not reached until it does.
+ * <p>A goal is compared with the view's {@linkplain SourcePositions positions}, each of which
+ * records how far one feed (a tag or a slice range) is processed. The store learns which feeds an
+ * instance reads only when the instance starts. So a view that has processed tag "a" to its end may
+ * still be missing all events of tag "b", and the store cannot detect that. A goal therefore also
+ * specifies which feeds the view must read, and is not reached until the view reads them.
+ *
+ * <p>All persistence ids and source names in a goal include their namespace prefix.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
@@ -26,30 +32,46 @@ import java.util.Optional;
   @JsonSubTypes.Type(value = WaitGoal.Current.class, name = "current")
 })
 public sealed interface WaitGoal {
-  /** The last offset that counts, or {@link SourceBacklog#NOW} while that is not known. */
+  /**
+   * Returns the last offset that the view must process, or {@link SourceBacklog#NOW} if that offset
+   * is not known yet.
+   */
   long upTo();
 
-  /** The parts of the source that must be processed up to there. */
+  /**
+   * Returns the positions, out of all positions of the view, that must be processed up to {@link
+   * #upTo}.
+   */
   List<Position> partsOf(List<Position> all);
 
-  /** The parts whose offsets are below the goal, so that they may have entries left to process. */
+  /**
+   * Returns the relevant positions whose offsets are below the goal, and that may therefore have
+   * entries left to process.
+   */
   default List<Position> openParts(List<Position> all) {
     return partsOf(all).stream()
         .filter(it -> it.processedTo() < SourceBacklog.targetOf(it, upTo()))
         .toList();
   }
 
-  /** Whether a feed is known to have an entry at {@link #upTo}, which spares a search. */
+  /**
+   * Returns true if the feed is known to have an entry at {@link #upTo}, so that the store does not
+   * need to search the feed.
+   */
   default boolean endsIn(Feed feed) {
     return false;
   }
 
-  /** Names a source that the goal needs, and that no instance has begun to read. */
+  /**
+   * Returns a description of a source that the goal needs but that no instance has started to read,
+   * or empty if there is no such source.
+   */
   Optional<String> unreadSource(List<Position> all);
 
   /**
-   * Whether a view reads something other than this store, so that no goal can be reached. An
-   * initial offset is stored before the source is opened, so one commit proves nothing.
+   * Returns true if the view reads a source other than this store, so that no goal can be reached.
+   * A single commit without a recorded source is no evidence of that, because an initial offset is
+   * stored before the source is opened.
    */
   static boolean hasForeignSource(ProjectionState state) {
     return SourcePositions.of(state).isEmpty()
@@ -57,9 +79,10 @@ public sealed interface WaitGoal {
   }
 
   /**
-   * An event, and the earlier ones of its entity.
+   * The goal that a view has processed one event, and all earlier events of the same entity.
    *
-   * @param place empty until the event has been looked up, which precedes all other methods
+   * @param place the offset and tags of the event, or empty until the event has been looked up. The
+   *     lookup must happen before the goal is evaluated
    */
   record Event(String persistenceId, long sequenceNr, Optional<EventPlace> place)
       implements WaitGoal {
@@ -67,12 +90,15 @@ public sealed interface WaitGoal {
       return new Event(persistenceId, sequenceNr, Optional.of(found));
     }
 
-    /** Whether the entity had reached the sequence number when the wait began. */
+    /** Returns true if the entity had reached the sequence number when the wait started. */
     public boolean wasWritten() {
       return sequenceNr <= place.orElseThrow().highest();
     }
 
-    /** Whether the event had been swept when the wait began, so that its tags are unknown. */
+    /**
+     * Returns true if the event had been physically removed when the wait started, so that its tags
+     * are unknown.
+     */
     public boolean wasGone() {
       return tags().isEmpty();
     }
@@ -86,7 +112,11 @@ public sealed interface WaitGoal {
       return place.orElseThrow().offset();
     }
 
-    /** The tags that the event lacks count too, because an earlier event may have them. */
+    /**
+     * Returns the positions that may contain events of the entity, narrowed to the entity's slice.
+     * The result includes tags that this event does not have, because an earlier event of the
+     * entity may have them.
+     */
     @Override
     public List<Position> partsOf(List<Position> all) {
       var slice = Slices.sliceOf(persistenceId);
@@ -125,7 +155,10 @@ public sealed interface WaitGoal {
           };
     }
 
-    /** An event that is gone may have had any tag. */
+    /**
+     * Returns true if the feed may contain this event. An event that has been physically removed
+     * may have had any tag.
+     */
     private boolean mayBeIn(Feed feed) {
       var name = Namespace.local(feed.name());
       return mayHaveEventsOfEntity(feed)
@@ -133,14 +166,21 @@ public sealed interface WaitGoal {
               || tags().map(tags -> tags.contains(name)).orElse(true));
     }
 
-    /** If so, the instance for the tag of a swept event may be one that has never started. */
+    /**
+     * Returns true if all of the view's sources that may contain the event are tags. If such an
+     * event has been physically removed, its tags are unknown, and the instance for its tag may
+     * never have started.
+     */
     public boolean isReadOnlyByTags(ProjectionState state) {
       return SourcePositions.sourcesOf(state).stream()
           .filter(this::mayBeIn)
           .allMatch(feed -> feed.kind() == Feed.Kind.EVENTS_BY_TAG);
     }
 
-    /** The parts in which a retired instance has stopped before the event, and no other reads. */
+    /**
+     * Returns the positions at which an instance that an operator has retired stopped before the
+     * event, and whose feed no other instance reads.
+     */
     public List<Position> givenUpParts(ProjectionState state) {
       return openParts(SourcePositions.ofGivenUp(state)).stream()
           .filter(
@@ -150,7 +190,10 @@ public sealed interface WaitGoal {
           .toList();
     }
 
-    /** Whether a skip may be of this event, or of an earlier one of its entity. */
+    /**
+     * Returns true if the skipped envelope may be this event or an earlier event of the same
+     * entity.
+     */
     public boolean mayLack(SkipRecord skip) {
       return skip.number().map(Offsets::ofWhole).orElse(0L) <= upTo()
           && skip.mayBeOf(persistenceId);
@@ -158,12 +201,16 @@ public sealed interface WaitGoal {
   }
 
   /**
-   * All that was acknowledged when the wait began.
+   * The goal that a view has processed all writes that were acknowledged when the wait started.
    *
-   * @param sources tags or entity types
+   * @param sources the tags or entity types that the view must read
    */
   record Current(List<String> sources, long upTo) implements WaitGoal {
-    /** Fixes the goal once. Later writes must not count, or a wait under load might never end. */
+    /**
+     * Returns this goal with the given last offset, unless the goal already has a last offset. The
+     * offset is set only once, because a wait under load might never finish if later writes counted
+     * too.
+     */
     public Current endingAt(long lastOffset) {
       return upTo == SourceBacklog.NOW ? new Current(sources, lastOffset) : this;
     }
@@ -173,7 +220,11 @@ public sealed interface WaitGoal {
       return all;
     }
 
-    /** One position is enough, because the slices that no instance reads have one too. */
+    /**
+     * Returns the first of the goal's sources for which the view has no position. One position for
+     * an entity type is enough, because the slices of that type that no instance reads then have a
+     * position too.
+     */
     @Override
     public Optional<String> unreadSource(List<Position> all) {
       return sources.stream()

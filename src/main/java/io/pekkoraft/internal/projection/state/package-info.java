@@ -1,7 +1,8 @@
 /**
- * The state that the store keeps for a projection, and the requests that read and change it. {@code
- * ProjectionState} has the instances, offsets and generations, and {@code ProjectionRequests} has
- * all requests. {@code SourcePositions}, {@code SliceHandover}, {@code RebuildRules} and {@code
- * ProjectionHolds} are pure functions of that state. Nothing here uses threads, clocks or I/O.
+ * The state that the event store keeps for a projection, and the requests that read and change it.
+ * {@code ProjectionState} holds the instances, offsets and builds of a projection, and {@code
+ * ProjectionRequests} defines all requests. {@code SourcePositions}, {@code SliceHandover}, {@code
+ * RebuildRules} and {@code ProjectionHolds} are pure functions of that state. Nothing in this
+ * package uses threads, clocks or I/O.
  */
 package io.pekkoraft.internal.projection.state;

@@ -32,32 +32,40 @@ import java.util.function.Supplier;
 import org.apache.pekko.Done;
 
 /**
- * Finds out whether one generation of a projection lacks events that were swept.
+ * Detects and records the gaps of one build of a projection. A build is the offsets and rows of a
+ * projection since it was created or since a rebuild started. It has a <em>gap</em> if deleted
+ * events were <em>swept</em>, that is, physically removed, before it had read them.
  *
- * <p>The store remembers up to which offset each feed has lost events. A projection that is behind
- * that offset has a gap, which anybody can see, even while it is paused. Once it has passed the
- * offset, nothing would show the gap. So its reader stops there until the gap is stored.
+ * <p>For each feed (such as a tag or a slice range of an entity type), the store remembers up to
+ * which offset events have been swept. A projection whose offset is lower has a gap, and any node
+ * can detect this, even while the projection is paused. For example, an instance at offset 70 has a
+ * gap if event 80 of its tag has been swept. Once the instance has passed offset 80, nothing would
+ * reveal the gap any more. So the instance's query waits at that point until the gap has been
+ * recorded.
  *
- * <p>The entities that were removed before the generation started are no gap: see {@link
- * SourceStarts}.
+ * <p>Entities that were removed as a whole before the build started do not count as a gap. See
+ * {@link SourceStarts}.
  */
 public record GapDetector(StoredProjection stored, long buildNumber) {
 
   /**
-   * How an instance treats the events that were deleted before it begins.
+   * Specifies how an instance treats the events that were deleted before it starts.
    *
-   * @param isFromScratch see {@link SourceStarts#isFromScratch}
-   * @param acceptsGap whether the application accepts that events are missing
+   * @param isFromScratch true if the build may ignore entities that were removed earlier. See
+   *     {@link SourceStarts#isFromScratch}
+   * @param acceptsGap true if the application accepts that events are missing
    */
   public record Beginning(boolean isFromScratch, boolean acceptsGap) {}
 
   /**
-   * Checks a query before the store records it as a source. It passes if the projection has begun
-   * to read that feed earlier.
+   * Checks that an instance may start to read a feed, before the store records the feed as a
+   * source. The check passes if the projection has already started to read the feed, or if the
+   * application or an operator accepts the missing events.
    *
-   * @param begunIn the state in which the instance's run has begun
-   * @return fails with an {@link IllegalStateException} if the instance would begin behind a
-   *     deletion, or if a view would lack the earlier events of a source that it adds
+   * @param begunIn the stored state in which the instance's run started
+   * @return a stage that fails with an {@link IllegalStateException} if events that the instance
+   *     needs have been swept, or if the instance adds a source whose earlier events its offset has
+   *     already passed
    */
   public CompletionStage<Done> admit(
       ProjectionState begunIn, String key, Feed feed, Beginning beginning) {
@@ -93,8 +101,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Fails the instance, and first tells the readers of its view. If the instance has read another
-   * source so far, its rows only stand still, and may be read.
+   * Returns a stage that fails with the reason why the instance must not start. For a view, the
+   * rejection is stored first, so that reads of the view fail instead of returning partial results.
+   * It is not stored if the instance has already read another source, because its rows then merely
+   * stop being updated, and may still be read.
    */
   private CompletionStage<Done> reject(
       ProjectionState state, String key, Feed feed, String objection) {
@@ -108,16 +118,19 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Returns the start of a recorded source, and fixes it if no instance has done so.
+   * Returns the start of a recorded source (see {@link SourceStarts}), and stores a start first if
+   * no instance has done so.
    *
-   * @param end finds the end of the store. Each write up to that offset must be committed
+   * @param end supplies the current last offset of the store. Every write up to that offset must be
+   *     committed
    */
   public CompletionStage<Long> fixStart(
       Feed source, Beginning beginning, Supplier<CompletionStage<Long>> end) {
     return read(/* mayBeStale= */ false)
         .thenCompose(
             state -> {
-              // If the generation has ended, the store refuses the run's commits.
+              // If the build has been discarded, any start will do, because the store rejects the
+              // run's commits.
               long start =
                   state.map(it -> SourceStarts.of(it, source)).orElse(SourceStarts.BEGINNING);
               if (start != SourceStarts.PENDING) {
@@ -132,9 +145,13 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * Tags start one after the other. If an entity with two of them is removed in between, the view
-   * gets the events with the first tag and ignores the others, so it has a gap. The state is read
-   * after the end of the store, so it has each tag that can start earlier than this one.
+   * Makes one attempt to store the start of a source.
+   *
+   * <p>Different tags receive their starts at different times. If an entity whose events have two
+   * tags is removed between the two starts, the view receives the events with the first tag but
+   * ignores the others. This method records that case as a gap. It reads the state after {@code
+   * end} was determined, so the state contains every tag that can have an earlier start than this
+   * source.
    */
   private CompletionStage<Done> tryToFixStart(Feed source, long end, Beginning beginning) {
     return read(/* mayBeStale= */ false)
@@ -182,7 +199,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
         .noneMatch(it -> hasBegun(state, it) && it.feed().mayOverlap(feed));
   }
 
-  /** Why a feed that begins now would lack events above {@code acceptedTo}, if it would. */
+  /**
+   * Returns the reason why an instance that starts to read the feed now would miss events after
+   * {@code acceptedTo}, or empty if it would miss none.
+   */
   private CompletionStage<Optional<String>> objection(
       ProjectionState begunIn,
       ProjectionState state,
@@ -197,12 +217,15 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
             && !state.skips().isMoved()
             && !instance.sources().isEmpty();
     var start = isAdded ? OptionalLong.of(0) : SourcePositions.numberOf(state.offsetOf(key));
-    if (start.isEmpty()) { // Where a time or a foreign offset begins, only its query knows.
+    // Skip the check for a timestamp offset or an offset of another source, because only the query
+    // can determine where such an offset starts.
+    if (start.isEmpty()) {
       return completedStage(Optional.empty());
     }
     var neededAfter = Math.max(start.getAsLong(), acceptedTo);
     var needed = List.of(new Position(feed, Optional.empty(), OptionalLong.of(neededAfter)));
-    // Slices that the instance has taken over may be ahead of its offset.
+    // Use the highest offset, because slices that the instance has taken over may be processed
+    // further than its own offset.
     var passedTo =
         isAdded
             ? instance.readShares().stream()
@@ -230,7 +253,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
                     : Optional.of("events of its source were deleted").filter(it -> isSwept));
   }
 
-  /** Slices that an instance has given up have begun, also if it has processed nothing of them. */
+  /**
+   * Returns true if an instance has started to read the position's feed. This includes slices that
+   * an instance owns but no longer reads, even if it processed none of their events.
+   */
   private static boolean hasBegun(ProjectionState state, Position position) {
     return position.instance().isPresent()
         || state.instances().stream()
@@ -251,12 +277,15 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
             + " with RaftProjection.acceptingGap.");
   }
 
-  /** Whether any of these events is gone. */
+  /** Returns true if any of the given events has been swept. */
   public CompletionStage<Boolean> anySwept(List<NeededEvents> needed) {
     return lastSwept(needed, /* mayBeStale= */ false).thenApply(swept -> !swept.isEmpty());
   }
 
-  /** Whether the feed of any position has an event after it, or has lost such an event. */
+  /**
+   * Returns true if, for any of the positions, the feed has an event after the position, or had
+   * such an event that has since been swept.
+   */
   public CompletionStage<Boolean> hasEventsAfter(
       ProjectionState state, List<Position> positions, boolean mayBeStale) {
     if (positions.isEmpty()) {
@@ -273,24 +302,28 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
                     : completedStage(true));
   }
 
-  /** Accepts that the events which were swept so far are missing. */
+  /** Records that the build accepts the loss of all events that have been swept so far. */
   public CompletionStage<Done> accept() {
     return stored.write(new RecordGap(stored.name(), buildNumber, /* isAccepted= */ true));
   }
 
   /**
-   * Lets an instance begin without the events that were swept so far. Unlike after {@link #accept},
-   * the generation counts as complete until an instance makes use of that.
+   * Records an operator's consent that instances may start without the events that have been swept
+   * so far. In contrast to {@link #accept}, the build counts as complete until an instance actually
+   * needs the consent.
    */
   public CompletionStage<Done> consent() {
     return stored.write(new ChangeConsent(stored.name(), buildNumber, ChangeConsent.Step.GIVE));
   }
 
   /**
-   * Stores the gap that the reader of an instance has noticed, unless it is accepted, or lies in
-   * slices that a former instance has processed. An operator's consent makes it an accepted one.
+   * Records a gap that an instance's query has encountered. Nothing is recorded if the gap is
+   * already accepted, or if it concerns only events that a former owner of the slices has
+   * processed. If an operator's consent covers the gap, it is recorded as accepted.
    *
-   * @param start where the reader has begun, which a stored time does not tell
+   * @param key the key of the instance
+   * @param start the offset after which the query started. It is used if the stored offset is not a
+   *     number, for example a timestamp
    */
   public CompletionStage<Done> record(String key, long start) {
     Function<Position, OptionalLong> ifOwn =
@@ -317,15 +350,16 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
             });
   }
 
-  /** Stores that it has missed events, for good. */
+  /** Records permanently that the build has missed events. */
   public CompletionStage<Done> recordMissed() {
     return stored.write(new RecordGap(stored.name(), buildNumber, /* isAccepted= */ false));
   }
 
   /**
-   * For the status: whether it has missed events, or will when it goes on. An instance that has not
-   * begun is refused instead, unless it accepts the gap. The reads may be stale, so that the status
-   * does not wait for a quorum.
+   * Returns true if the build has missed events, or will miss events when it continues. Feeds that
+   * no instance has started to read are ignored, because such an instance is rejected instead,
+   * unless it accepts the gap. This method serves the status, and uses reads that may be stale so
+   * that the status does not wait for a quorum.
    */
   public CompletionStage<Boolean> hasMissed(ProjectionState state) {
     return isBehindSweep(
@@ -335,18 +369,25 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
   }
 
   /**
-   * For those who rely on an empty backlog, in which no swept event is: whether it lacks one that
-   * it has not accepted. The parts that no instance has begun to read count too.
+   * Returns true if the build is missing a swept event whose loss it has not accepted. Feeds that
+   * no instance has started to read are included. A caller that concludes from an empty backlog (no
+   * unprocessed events) that the build is up to date needs this check too, because swept events do
+   * not appear in a backlog.
    */
   public CompletionStage<Boolean> lacksSweptEvents(ProjectionState state) {
     return isBehindSweep(state, it -> OptionalLong.of(it.processedTo()), /* mayBeStale= */ false);
   }
 
   /**
-   * The projection may go on meanwhile, and so allow a sweep above the offsets in {@code before}.
-   * So a swept event counts only if the offsets that are read after it are still behind it.
+   * Returns true if the build is marked as having missed events, or if an event that it still needs
+   * has been swept.
    *
-   * @param offsetOf empty for a position that does not count
+   * <p>The projection may advance during this check, and so allow the sweep of events after the
+   * offsets in {@code before}. The state is therefore read again after a swept event has been
+   * found, and the event counts only if the new offsets have still not reached it.
+   *
+   * @param offsetOf returns the offset to check for a position, or empty if the position is to be
+   *     ignored
    */
   private CompletionStage<Boolean> isBehindSweep(
       ProjectionState before, Function<Position, OptionalLong> offsetOf, boolean mayBeStale) {
@@ -381,7 +422,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
     return needed;
   }
 
-  /** Asks only the groups of these feeds, so that no other can hold a projection up. */
+  /**
+   * Finds the latest swept events among the needed events. Only the event groups that store the
+   * slices of these feeds are asked, so that another group's outage cannot stall the projection.
+   */
   private CompletionStage<List<SweptEvent>> lastSwept(
       List<NeededEvents> needed, boolean mayBeStale) {
     var client = stored.client();
@@ -397,7 +441,10 @@ public record GapDetector(StoredProjection stored, long buildNumber) {
         .thenApply(byGroup -> byGroup.stream().flatMap(List::stream).toList());
   }
 
-  /** Empty if the generation has ended. */
+  /**
+   * Reads the state of the build, with all instances. The result is empty if the build has been
+   * discarded.
+   */
   private CompletionStage<Optional<ProjectionState>> read(boolean mayBeStale) {
     return stored
         .read(new ReadProjection(stored.name(), Optional.empty(), mayBeStale))

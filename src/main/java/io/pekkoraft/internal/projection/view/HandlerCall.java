@@ -21,11 +21,19 @@ import org.jspecify.annotations.Nullable;
 import scala.util.control.NonFatal;
 
 /**
- * The reads and writes of one call of a handler, by stored keys. They join the {@link RowBuffer}
- * only if the call succeeds and has missed no row. {@link TableCall} has the handler's view of it.
+ * Records the reads and writes of one call of a view's handler, by the stored keys of the rows. The
+ * handler accesses this object through a {@link TableCall}.
+ *
+ * <p>A call <em>misses</em> a row or a range of rows if it reads data that has not been loaded from
+ * the store yet. Such a call is normally discarded, and repeated after the data has been loaded
+ * (see {@link RowBuffer}). The changes of a call are added to the {@link RowBuffer} only if the
+ * call succeeds and has missed nothing.
  */
 public final class HandlerCall {
-  /** An {@code Error}, so that few handlers catch it. If one does, its call is discarded anyway. */
+  /**
+   * Aborts a handler call that needs a row that is not loaded. It is an {@code Error} so that few
+   * handlers catch it. If a handler does catch it, the call is still discarded.
+   */
   private static final Error NOT_LOADED =
       new Error("The row is not loaded yet. The handler will run again.", null, false, false) {};
 
@@ -41,31 +49,45 @@ public final class HandlerCall {
   private final Mode mode;
 
   /**
-   * The keys whose puts were left out, because the call is discarded anyway. A read that might
-   * depend on them ends it, or a handler that loops until it sees its own change would never end.
+   * The keys whose puts were ignored because the call will be discarded anyway. A later read that
+   * might depend on such a put aborts the call. Otherwise a handler that loops until it sees its
+   * own change would never return.
    */
   private final Set<String> leftOut = new HashSet<>();
 
   private long readBytes;
   private volatile @Nullable Thread caller;
 
-  /** It is no failure of the handler, even if the handler catches it. */
+  /**
+   * The failure of a request to the store during this call, or null. It fails the transaction even
+   * if the handler catches the resulting error, and does not count as a failure of the handler.
+   */
   private @Nullable Throwable storeFailure;
 
-  /** The call fails with it even if the handler catches it, or half a change would be committed. */
+  /**
+   * The exception that was thrown because the call exceeded the size limit, or null. The call fails
+   * with this exception even if the handler catches it, because otherwise a partial change would be
+   * committed.
+   */
   private @Nullable RuntimeException overflow;
 
-  /** What a call does about rows that are not loaded. */
+  /** Determines what a call does when it reads rows that are not loaded. */
   enum Mode {
-    /** It records them, and is discarded. */
+    /** The call records which rows it has missed, and is discarded if it has missed any. */
     RECORD,
-    /** The same, but it is discarded in any case. */
+    /**
+     * The call records which rows it has missed, and is always discarded. Its only purpose is to
+     * find out which rows to load.
+     */
     TRIAL,
-    /** It waits for them. */
+    /** The call blocks until the rows have been loaded. */
     WAIT
   }
 
-  /** The handler with its envelope. */
+  /**
+   * One unit of work in a transaction: the application's handler, bound to the envelope that it
+   * processes.
+   */
   @FunctionalInterface
   public interface Step {
     void run(HandlerCall call) throws Exception;
@@ -78,7 +100,10 @@ public final class HandlerCall {
     this.mode = mode;
   }
 
-  /** Returns what the handler has thrown. */
+  /**
+   * Runs the step, and returns the exception with which it failed, or empty if it succeeded. A
+   * fatal error or a failure of the store is thrown instead of being returned.
+   */
   Optional<Throwable> run(Step step) {
     var thrown = Optional.<Throwable>empty();
     caller = Thread.currentThread();
@@ -86,7 +111,9 @@ public final class HandlerCall {
       step.run(this);
     } catch (Throwable e) {
       if (!NonFatal.apply(e)) {
-        throw new CompletionException(e); // No recovery strategy may skip an envelope for it.
+        // Throw a fatal error instead of returning it, so that no recovery strategy can skip the
+        // envelope because of it.
+        throw new CompletionException(e);
       }
       thrown = Optional.of(e);
     } finally {
@@ -98,7 +125,7 @@ public final class HandlerCall {
     return overflow == null ? thrown : Optional.of(overflow);
   }
 
-  /** About what the call adds to a commit. */
+  /** Returns the approximate number of bytes that the call's reads and changes add to a commit. */
   long bytes() {
     return readBytes + changes.bytes();
   }
@@ -107,14 +134,17 @@ public final class HandlerCall {
     return missed.size() > 0;
   }
 
-  /** Ends the call unless a read that it needs now has succeeded. */
+  /** Aborts the handler call unless the data that it needs now is loaded. */
   static void requireLoaded(boolean isLoaded) {
     if (!isLoaded) {
       throw NOT_LOADED;
     }
   }
 
-  /** Records the reads of rows, and returns whether all of them are known. */
+  /**
+   * Records that the call reads the given rows, and returns true if all their values are available.
+   * In the mode {@code WAIT}, missing rows are loaded first.
+   */
   boolean read(Collection<String> keys) {
     var areKnown = true;
     for (var key : keys) {
@@ -132,7 +162,10 @@ public final class HandlerCall {
     return areKnown || mode == Mode.WAIT && awaitMissed();
   }
 
-  /** Of a row that is known. */
+  /**
+   * Returns the value of a row, including uncommitted changes, or empty if the row does not exist.
+   * The row must have been loaded or changed.
+   */
   Optional<Payload> valueOf(String key) {
     if (changes.has(key)) {
       return changes.valueOf(key);
@@ -141,14 +174,19 @@ public final class HandlerCall {
   }
 
   /**
-   * Of a row that a query has found. A lookup may have loaded another revision of it, which the
-   * validation of the range would not cover.
+   * Returns the value of a row that a query has found, including uncommitted changes. For an
+   * unchanged row, the value comes from the query. A lookup by key may have loaded another revision
+   * of the row, which the validation of the query's range would not cover.
    */
   Optional<Payload> valueOf(MatchedRow match) {
     return isChanged(match.key()) ? valueOf(match.key()) : match.value();
   }
 
-  /** Records the read of a range, and returns its first rows; empty if they are not known. */
+  /**
+   * Records that the call reads a range, and returns the first {@code limit} rows of the range,
+   * including uncommitted changes. Returns an empty {@code Optional} if the result is not available
+   * in this call, for example because rows must be loaded first.
+   */
   Optional<List<MatchedRow>> find(RowRange range, Detail detail, int limit) {
     var stored = loaded.rangeOf(range, detail);
     readBytes += ranges.add(stored) ? new RangeRead(range, Optional.empty(), 0, 0).bytes() : 0;
@@ -158,7 +196,8 @@ public final class HandlerCall {
       if (stored.isComplete() || found.size() == limit) {
         return Optional.of(found).filter(it -> leftOut.isEmpty());
       }
-      // Changes may hide any number of stored rows, so their number at least doubles.
+      // Request at least twice as many stored rows as are loaded, because uncommitted changes may
+      // hide any number of them.
       long has = stored.matches.size();
       missed.add(
           stored, (int) Math.min(Integer.MAX_VALUE, has + Math.max(has, limit - found.size())));
@@ -168,7 +207,10 @@ public final class HandlerCall {
     }
   }
 
-  /** A changed row takes the place of the stored one, wherever its new value puts it. */
+  /**
+   * Merges the loaded rows of a range with the uncommitted changes. A changed row replaces the
+   * stored row, and appears at the position that its new value gives it.
+   */
   private List<MatchedRow> merge(Range stored, RowRange range, int limit) {
     var found = changes.find(range, limit, key -> false);
     found.addAll(buffer.changes.find(range, limit, changes::has));
@@ -182,7 +224,10 @@ public final class HandlerCall {
     return changes.has(key) || buffer.changes.has(key);
   }
 
-  /** Returns whether all that the call has missed is loaded now. */
+  /**
+   * In the mode {@code WAIT}, blocks while the missed rows and ranges are loaded. Returns true if
+   * nothing is missing any more.
+   */
   private boolean awaitMissed() {
     try {
       while (mode == Mode.WAIT && storeFailure == null && loaded.lacks(missed)) {
@@ -194,7 +239,11 @@ public final class HandlerCall {
     return !hasMissed();
   }
 
-  /** Returns false if the call will be discarded. It then spares itself the put of this key. */
+  /**
+   * Returns true if the put of the given key must be performed. Returns false if the call will be
+   * discarded anyway, in which case the caller omits the put and this method only remembers the
+   * key.
+   */
   boolean mayPut(String key) {
     var isDiscarded = mode == Mode.TRIAL || hasMissed();
     if (isDiscarded) {

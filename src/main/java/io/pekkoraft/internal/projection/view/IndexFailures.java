@@ -8,34 +8,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides, for one run, what fails if the function of an index throws. An index that is in use must
- * have every row, so the event fails. An index that is being filled meets rows that were written
- * before it existed, and no reader relies on it yet. So only that index fails, and the events go
- * on. Thread-safe.
+ * Decides what fails when the application's function for a view index throws an exception. Each run
+ * of a projection instance has its own object.
+ *
+ * <p>An index that is in use must contain every row, so the processing of the event fails. A new
+ * index that is still being filled encounters rows that were written before it existed, and no
+ * reader relies on it yet. In that case only the index is marked as failed, and the processing of
+ * events continues. This class is thread-safe.
  */
 final class IndexFailures {
   private static final Logger LOG = LoggerFactory.getLogger(IndexFailures.class);
 
   private final Consumer<Throwable> listener;
 
-  /** The ids of the indexes that the run declares, and that answer no query. */
+  /**
+   * The ids of the indexes that the run declares, but that cannot answer queries because they are
+   * incomplete or have failed.
+   */
   private volatile List<String> unusable = List.of();
 
   private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param listener gets the first failure of each index
+   * Creates an object that treats all indexes as being in use until {@link #update} is called.
+   *
+   * @param listener receives the first failure of each index that is not in use
    */
   IndexFailures(Consumer<Throwable> listener) {
     this.listener = listener;
   }
 
-  /** Under this rule every failure of an index function fails the event. */
+  /**
+   * Returns an object without a listener. Unless {@link #update} is called, every failure of an
+   * index function fails the event.
+   */
   static IndexFailures strict() {
     return new IndexFailures(failure -> {});
   }
 
-  /** Takes the lists of ids from a stored state. */
+  /**
+   * Updates which indexes are not in use, from the ids that the run declares and the ids that are
+   * usable according to the stored state.
+   */
   void update(List<String> declared, List<String> usable) {
     unusable = declared.stream().filter(id -> !usable.contains(id)).toList();
   }

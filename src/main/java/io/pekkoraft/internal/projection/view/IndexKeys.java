@@ -11,11 +11,16 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Builds the index keys of a row: the id of an index, and the parts of one value in it. The key of
- * the row follows in an index entry. This is part of the format on disk.
+ * Builds the index keys for the rows of a view. An index key consists of the id of an index,
+ * followed by the encoded parts of one indexed value. A compound index has several parts per value.
+ * A stored index entry consists of the index key followed by the key of the row. This encoding is
+ * part of the on-disk format.
  */
 final class IndexKeys {
-  /** One of them precedes each part but the first, so that a null sorts last. */
+  /**
+   * The marker byte for a part that is not null. Each part except the first is preceded by either
+   * this marker or {@link #NULL}, so that nulls sort last.
+   */
   static final int PRESENT = 1;
 
   private static final int NULL = 2;
@@ -23,7 +28,10 @@ final class IndexKeys {
   private IndexKeys() {}
 
   /**
-   * @param parts the first parts of a value, or all of them
+   * Returns the index key of a value, or the common prefix of several keys if only the leading
+   * parts are given.
+   *
+   * @param parts all parts of the value, or its leading parts. An empty element represents null
    */
   static byte[] of(String index, List<Optional<Object>> parts) {
     var key = new ByteArrayOutputStream();
@@ -38,9 +46,10 @@ final class IndexKeys {
   }
 
   /**
-   * The keys of all combinations, sorted and without repetitions.
+   * Returns the index keys of a row, one for each combination of the values of its parts. The keys
+   * are sorted and distinct.
    *
-   * @param values of a row, for each part of the index
+   * @param values for each part of the index, the row's values for that part
    */
   static List<Bytes> ofAll(String index, List<List<Object>> values) {
     var keys = new TreeSet<>(Bytes::compareTo);

@@ -14,15 +14,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * An instance of a projection as the store knows it, from a start until the next restart.
+ * The store's handle for one run of a projection instance, which lasts from a start of the instance
+ * until its next restart. The run commits its offsets and rows through this object.
  *
- * @param buildNumber in which it has started; it can't write in another
+ * @param key the key of the instance's {@code ProjectionId}
+ * @param buildNumber the build (the projection's offsets and rows since its creation or a rebuild)
+ *     in which the run started. The run cannot write to any other build
  */
 public record InstanceRun(
     StoredProjection stored, String key, long buildNumber, Registration registration) {
   /**
-   * Ends a run because the projection was stopped, paused, rebuilt or dropped, or because slices
-   * have moved. That is no failure.
+   * Thrown to terminate a run because the projection was stopped, paused, rebuilt or dropped, or
+   * because slices have moved between instances. It does not count as a failure of the projection.
    */
   public static final class Interrupted extends RuntimeException {
     public Interrupted() {
@@ -30,7 +33,12 @@ public record InstanceRun(
     }
   }
 
-  /** Fails if the run must end. The caller handles the outcomes that concern a transaction. */
+  /**
+   * Commits offsets, records of skipped envelopes and an optional transaction atomically. The
+   * returned stage fails if the run cannot continue: if it was interrupted, if another writer has
+   * changed the offset, or if a commit without a transaction is too large. The caller must handle
+   * the remaining outcomes, which concern the transaction.
+   */
   public CompletionStage<Outcome> commit(
       List<StoredOffset> offsets, List<SkipRecord> skips, Optional<Transaction> transaction) {
     return stored
@@ -53,7 +61,11 @@ public record InstanceRun(
             });
   }
 
-  /** The size of a transaction is estimated, and a request between nodes has a limit of its own. */
+  /**
+   * Converts the rejection of an oversized request into the outcome {@code TOO_LARGE}. Such a
+   * rejection can occur because the size of a transaction is only estimated, and a request between
+   * nodes has its own size limit.
+   */
   private static CompletionStage<Outcome> tooLargeAsOutcome(Throwable failure) {
     return ExceptionCauses.unwrapped(failure) instanceof CommandRefused refused
             && refused.reason() == CommandRefused.Reason.TOO_LARGE

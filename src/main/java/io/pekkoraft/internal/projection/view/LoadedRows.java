@@ -27,19 +27,25 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
 /**
- * The stored rows and ranges that one transaction has loaded. For one thread at a time.
+ * The rows and ranges of rows that one transaction of a view has loaded from the store. Only one
+ * thread at a time may use an object of this class.
  *
- * <p>They are read at different instants, so they may contradict each other. The commit then fails
- * its validation, and the transaction begins again.
+ * <p>The rows are read at different times, so they may be inconsistent with each other. In that
+ * case the commit fails validation, and the transaction is retried.
  */
 final class LoadedRows {
-  /** Twice what a handler can change, so that it can read all of that. */
+  /**
+   * The limit on the bytes that a transaction loads. It is twice the size that a handler may change
+   * for one envelope, so that a handler can read all the rows that it changes.
+   */
   static final long MAX_BYTES = 2L * SizeLimit.VIEW_CHANGE.bytes();
 
-  /** What the objects for a row of a query take, apart from its bytes. */
+  /**
+   * The approximate heap overhead of one row in a query result, in addition to the row's own bytes.
+   */
   private static final int MATCH_BYTES = 96;
 
-  // Of one request. A reply rarely has room for more.
+  // The maximum numbers of keys and of scans in one request. A response rarely has room for more.
   private static final int MAX_KEYS = 2048;
   private static final int MAX_SCANS = 512;
 
@@ -49,7 +55,10 @@ final class LoadedRows {
   private final Map<Map.Entry<RowRange, Detail>, Range> ranges = new HashMap<>();
   private long bytes;
 
-  /** The store has refused a query, because its index does not have all rows yet. */
+  /**
+   * Thrown if the store has rejected a query because the query's index does not contain all rows
+   * yet.
+   */
   static final class IndexIncomplete extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -58,16 +67,16 @@ final class LoadedRows {
     }
   }
 
-  /** The first pages of a query. */
+  /** The pages of one query that have been loaded so far, starting with the first page. */
   static final class Range {
     final List<MatchedRow> matches = new ArrayList<>();
 
-    /** What a commit must validate, one for each page. */
+    /** The reads that the commit must validate, one for each loaded page. */
     final List<RangeRead> reads = new ArrayList<>();
 
     private final Detail detail;
 
-    /** Empty after the last page. */
+    /** The part of the range that has not been loaded yet, or empty after the last page. */
     private Optional<RowRange> rest;
 
     private Range(RowRange range, Detail detail) {
@@ -79,18 +88,21 @@ final class LoadedRows {
       return rest.isEmpty();
     }
 
-    /** Whether all stored rows up to a position are loaded. */
+    /** Returns true if all stored rows of the range up to the given position are loaded. */
     boolean reaches(Bytes position) {
       return rest.isEmpty()
           || !reads.isEmpty() && rest.get().compare(position, rest.get().start().orElseThrow()) < 0;
     }
   }
 
-  /** What calls of a handler have needed in vain. */
+  /** The rows and ranges that calls of a handler have tried to read, but that were not loaded. */
   static final class Misses {
     final Set<String> keys = new LinkedHashSet<>();
 
-    /** With the number of rows that each should have. */
+    /**
+     * The ranges that need more rows, each with the total number of rows that should be loaded for
+     * it.
+     */
     final Map<Range, Integer> ranges = new LinkedHashMap<>();
 
     int size() {
@@ -124,12 +136,15 @@ final class LoadedRows {
     return rows.get(key);
   }
 
-  /** As much of a query as is loaded, which may be nothing. */
+  /** Returns the part of a query's result that has been loaded so far, which may have no rows. */
   Range rangeOf(RowRange range, Detail detail) {
     return ranges.computeIfAbsent(Map.entry(range, detail), it -> new Range(range, detail));
   }
 
-  /** Removes what is loaded, and returns whether anything is left that there is room for. */
+  /**
+   * Removes everything that has been loaded from {@code misses}. Returns true if something is still
+   * missing and the loaded rows do not exceed {@link #MAX_BYTES}.
+   */
   boolean lacks(Misses misses) {
     misses.keys.removeIf(this::has);
     misses
@@ -140,9 +155,11 @@ final class LoadedRows {
   }
 
   /**
-   * Reads the first of these, as many as fit one reply for keys and one for ranges.
+   * Reads missing rows and ranges from the store, with at most one request for keys and one for
+   * ranges. The responses may cover only the first part of {@code misses}.
    *
-   * @return what adds them to this object, on a thread of the caller's choice
+   * @return a stage with an action that adds the results to this object, so that the caller can
+   *     choose the thread on which that happens
    */
   CompletionStage<Runnable> fetch(Misses misses) {
     return fetchRows(misses.keys.stream().limit(MAX_KEYS).toList())

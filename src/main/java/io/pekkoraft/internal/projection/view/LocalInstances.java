@@ -13,9 +13,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * The instances of projections that were started on this node and not stopped, for the status.
- * Their failures are kept only here: the text may have personal data, and the store may be the
- * cause. Thread-safe.
+ * An actor system extension that lists the projection instances that have been started on this node
+ * and not stopped. The status of a projection is assembled from their reports.
+ *
+ * <p>The failures of an instance are kept here and not in the event store, because their text may
+ * contain personal data, and because the store itself may be the cause. This class is thread-safe.
  */
 public final class LocalInstances implements Extension {
   private static final ExtensionKey<LocalInstances> ID =
@@ -23,19 +25,25 @@ public final class LocalInstances implements Extension {
 
   private final AtomicLong numbers = new AtomicLong();
 
-  /** The projections that {@code ShardedProjection} runs in this actor system. */
+  /** The names of the projections that {@code ShardedProjection} runs in this actor system. */
   private final Set<String> shardedNames = ConcurrentHashMap.newKeySet();
 
-  /** By the numbers of their listings. */
+  /** The latest report of each instance, by the number of its {@link Listing}. */
   private final Map<Long, Report> reports = new ConcurrentSkipListMap<>();
 
   /**
-   * @param buildNumber in which it has last begun; negative until the store has answered
-   * @param hasEnded whether its source has completed, or it has used up its restarts
-   * @param failuresInARow of its runs and its handler, since it last made progress
-   * @param committed how many envelopes it has committed
-   * @param pendingSince the creation time of the oldest envelope that it has received and not
-   *     committed
+   * The status that a projection instance publishes on its node.
+   *
+   * @param buildNumber the number of the build (the projection's offsets and rows since its
+   *     creation or a rebuild) in which the instance last started. It is negative until the store
+   *     has responded
+   * @param hasEnded true if the instance's source has completed, or the instance has reached its
+   *     maximum number of restarts
+   * @param failuresInARow the number of failures of the instance's runs and of its handler since it
+   *     last made progress
+   * @param committed the number of envelopes that the instance has committed
+   * @param pendingSince the creation time of the oldest envelope that the instance has received but
+   *     not committed
    */
   public record Report(
       String name,
@@ -48,7 +56,9 @@ public final class LocalInstances implements Extension {
       Optional<Instant> pendingSince) {}
 
   /**
-   * @param offset of the envelope on which it has occurred, if that is known
+   * A failure of a projection instance.
+   *
+   * @param offset the offset of the envelope on which the failure occurred, if it is known
    */
   public record Failure(Instant at, String text, Optional<String> offset) {}
 
@@ -56,7 +66,10 @@ public final class LocalInstances implements Extension {
     return ID.apply(system);
   }
 
-  /** The place of one instance, which is empty until the instance publishes a report. */
+  /**
+   * The entry of one instance in the list of reports. The entry is not visible until the instance
+   * publishes a report.
+   */
   public final class Listing {
     private final long number = numbers.incrementAndGet();
 
@@ -72,18 +85,25 @@ public final class LocalInstances implements Extension {
   }
 
   /**
-   * For an actor of an instance. It is unique on this node, and repeats in a simulation's replay.
+   * Returns a name for an actor of a projection instance. The name is unique on this node, and is
+   * the same when a simulation is replayed.
    */
   public String newActorName(String prefix) {
     return prefix + "-" + numbers.incrementAndGet();
   }
 
-  /** Returns false if {@code ShardedProjection} has been initialized with this name before. */
+  /**
+   * Records that {@code ShardedProjection} is being initialized with the given projection name.
+   * Returns false if the name has been recorded before.
+   */
   public boolean addSharded(String name) {
     return shardedNames.add(name);
   }
 
-  /** For an initialization that has failed, and may be repeated. */
+  /**
+   * Removes a name that {@link #addSharded} has recorded, so that a failed initialization can be
+   * retried.
+   */
   public void removeSharded(String name) {
     shardedNames.remove(name);
   }

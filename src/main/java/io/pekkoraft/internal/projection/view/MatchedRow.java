@@ -5,9 +5,10 @@ import io.pekkoraft.internal.store.Payload;
 import java.util.Optional;
 
 /**
- * A row that the query of a handler selects.
+ * A row of a view that matches a query made by a handler.
  *
- * @param position see {@link io.pekkoraft.internal.projection.state.RowRange}
- * @param value may be empty if the handler has asked only for keys
+ * @param position the byte string by which the query sorts the row. See {@link
+ *     io.pekkoraft.internal.projection.state.RowRange}
+ * @param value the serialized row. It may be empty if the handler has requested only keys
  */
 record MatchedRow(Bytes position, String key, Optional<Payload> value) {}

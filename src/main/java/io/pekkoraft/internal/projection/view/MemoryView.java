@@ -24,11 +24,15 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * A view without a store, for the test of a handler. Only Raft and the disk are missing: its
- * requests go to the store's own rules, over a sorted map.
+ * An in-memory view for unit tests of a view's handler. The public class {@code InMemoryTables}
+ * delegates to it. Its requests are processed by the same rules as in the real event store, but on
+ * a sorted map, so only Raft and the disk are left out.
  */
 public final class MemoryView<R> {
-  /** As with the default of {@code pekko-raft.proposals.max-command-size}. */
+  /**
+   * The maximum size of a batch. It corresponds to the default of {@code
+   * pekko-raft.proposals.max-command-size}.
+   */
   private static final int BATCH_BYTES = 190 << 10;
 
   private static final String INSTANCE = "test";
@@ -56,7 +60,10 @@ public final class MemoryView<R> {
     }
   }
 
-  /** The plugin's own need its settings, which a unit test should not. */
+  /**
+   * Serializes rows with a plain codec. The journal plugin's implementation of {@code
+   * ApplicationValues} needs the plugin's settings, which a unit test should not have to provide.
+   */
   record Values(PayloadCodec codec) implements ApplicationValues {
     @Override
     public CompletableFuture<Payload> encode(Object value, Consumer<Object> onReadBack) {
@@ -102,7 +109,10 @@ public final class MemoryView<R> {
     this.reads = new ViewReads<>(system, stored, codec, Optional.empty(), Optional.empty());
   }
 
-  /** Commits a step, or throws what it has failed with. */
+  /**
+   * Runs one handler step and commits its changes. If the step fails, this method throws the
+   * failure.
+   */
   public synchronized void commit(Step step) {
     var result =
         CompletionStages.await(

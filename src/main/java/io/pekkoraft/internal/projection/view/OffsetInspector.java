@@ -21,8 +21,9 @@ import org.apache.pekko.persistence.query.TimeBasedUUID;
 import org.apache.pekko.persistence.query.TimestampOffset;
 
 /**
- * Tells an operator where stored offsets stand, for one status. Its methods run serializers, so
- * they may block. Not thread-safe.
+ * Formats the stored offsets of projections and computes their lag, for the status that an operator
+ * sees. An object serves one status request, because it reads the current time only once. Its
+ * methods may block, because they run the application's serializers. This class is not thread-safe.
  */
 public final class OffsetInspector {
   private final EventClient client;
@@ -32,7 +33,10 @@ public final class OffsetInspector {
   private final boolean mayBeStale;
 
   /**
-   * @param mayBeStale whether a deposed leader may answer, so that the reads need no quorum
+   * Creates an inspector that measures ages from the current time.
+   *
+   * @param mayBeStale true if a deposed leader may answer the reads, so that they do not need a
+   *     quorum
    */
   public OffsetInspector(
       ActorSystem<?> system, EventClient client, Duration timeout, boolean mayBeStale) {
@@ -44,7 +48,10 @@ public final class OffsetInspector {
   }
 
   /**
-   * @param showsData whether to show an offset that is no number or time, and so may name a person
+   * Returns a stored offset as text, or a placeholder if this node cannot deserialize it.
+   *
+   * @param showsData true to also show an offset that is neither a number nor a time. Such an
+   *     offset may contain personal data
    */
   public String text(Payload stored, boolean showsData) {
     try {
@@ -65,14 +72,18 @@ public final class OffsetInspector {
     return showsData || offset instanceof Number ? PrintableText.of(offset) : "(hidden)";
   }
 
-  /** The milliseconds since a time; at least 1, because a lag of 0 means that nothing waits. */
+  /**
+   * Returns the number of milliseconds since the given time. The result is at least 1, because a
+   * lag of 0 means that no entry is waiting to be processed.
+   */
   public long ageOf(long epochMillis) {
     return Math.max(1, nowMillis - epochMillis);
   }
 
   /**
-   * The age of the oldest entry behind some positions. It is 0 only if there is none, and empty if
-   * it is unknown.
+   * Returns the lag of the given positions: the age in milliseconds of the oldest entry that has
+   * not been processed. The result is 0 only if there is no such entry, and empty if the lag is
+   * unknown.
    */
   public CompletionStage<Optional<Long>> lag(List<Position> positions) {
     if (positions.isEmpty()) {
@@ -88,7 +99,8 @@ public final class OffsetInspector {
     if (backlog.isEmpty()) {
       return Optional.of(0L);
     }
-    // Behind an offset that is no number, the entries may be processed or not.
+    // Ignore positions whose offset is not a number, because it is unknown whether their entries
+    // have been processed.
     return backlog.waiting().stream()
         .filter(it -> it.timestamp() > 0 && it.position().offset().isPresent())
         .map(it -> ageOf(it.timestamp()))

@@ -24,14 +24,21 @@ import org.apache.pekko.persistence.query.TimestampOffset;
 import scala.collection.immutable.Map$;
 
 /**
- * Sets the offset of an instance by hand, for an operator or for {@code ProjectionManagement}. The
- * same commit puts the move on the list of skips, which makes a view incomplete.
+ * Sets the offset of a projection instance manually, for an operator or for Pekko's {@code
+ * ProjectionManagement}. The same commit adds the move to the projection's list of skipped
+ * envelopes. If the projection has a view, the view then counts as incomplete, because it may have
+ * missed or repeated events.
  *
- * @param state the move fails if the offset has changed since it was read
+ * @param state the state of the projection on which the move is based. The move fails if the offset
+ *     has changed since this state was read
+ * @param key the key of the instance
  */
 public record OffsetMove(
     ActorSystem<?> system, StoredProjection stored, ProjectionState state, String key) {
-  /** Offsets of this store differ by at least so much; those in between belong to parts. */
+  /**
+   * The minimum difference between the offsets that this store assigns to two entries. The values
+   * in between are reserved for the parts into which an event adapter may split an event.
+   */
   private static final int DISTANCE = 4;
 
   private List<Position> positions() {
@@ -45,9 +52,12 @@ public record OffsetMove(
   }
 
   /**
-   * Checks an operator's move. {@code ProjectionManagement} stops the instance by itself.
+   * Checks that an operator may set the offset: the instance must read from this store and be
+   * paused, and for a view the move must be forced. A move through {@code ProjectionManagement}
+   * does not use this check, because Pekko stops the instance itself.
    *
-   * @param force whether the operator accepts an incomplete view
+   * @param force true if the operator accepts that the view becomes incomplete
+   * @throws IllegalStateException if the move is not allowed
    */
   public void requireAllowed(boolean force) {
     if (!readsThisStore()) {
@@ -80,7 +90,9 @@ public record OffsetMove(
     return PluginStore.get(system).readers().currentOffset();
   }
 
-  /** Lets the instance continue with its first event from a time on. */
+  /**
+   * Sets the offset so that the instance continues with its first event at or after the given time.
+   */
   public CompletionStage<Done> toTime(Instant time) {
     if (time.isAfter(Instant.ofEpochMilli(ClusterClock.get(system).read().millis()))) {
       throw new IllegalArgumentException("The time " + time + " is in the future.");
@@ -96,7 +108,7 @@ public record OffsetMove(
     return entry.offset() - (Offsets.isImported(entry.offset()) ? 1 : DISTANCE);
   }
 
-  /** Lets the instance continue after an offset of this store. */
+  /** Sets the offset so that the instance continues after the given offset of this store. */
   public CompletionStage<Done> toOffset(long offset) {
     var from = positions().stream().mapToLong(Position::processedTo).min().orElseThrow();
     if (offset < 0) {
@@ -119,7 +131,10 @@ public record OffsetMove(
             });
   }
 
-  /** Adding one to an offset is a common way to skip an event, and would change nothing here. */
+  /**
+   * Rejects a forward move that would skip no event. Adding one to an offset is a common way to
+   * skip an event, but it would have no effect in this store, whose offsets are not consecutive.
+   */
   private void requirePassesAnEvent(long from, long offset, Optional<Entry> next) {
     if (next.map(it -> it.offset() > Offsets.ofWhole(offset)).orElse(offset == from + 1)) {
       throw new IllegalArgumentException(
@@ -142,7 +157,9 @@ public record OffsetMove(
   }
 
   /**
-   * @param text of the new offset, for the list
+   * Stores the given offsets together with a record of the move.
+   *
+   * @param text the new offset as text, for the list of skipped envelopes
    */
   public CompletionStage<Done> commit(List<StoredOffset> offsets, String text) {
     var now = ClusterClock.get(system).read().millis();

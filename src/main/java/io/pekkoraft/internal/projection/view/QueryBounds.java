@@ -13,19 +13,25 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Turns the conditions of a query into one range of positions. That is possible because they fix
- * the first parts of a key or a value, and concern only the next.
+ * Converts the conditions of a view query into one {@link RowRange}, which is a contiguous range of
+ * positions (the byte strings by which the store sorts rows). One range is enough because a query
+ * specifies exact values for the leading parts of a compound key or index value, and its other
+ * conditions apply only to the next part.
  *
- * <p>For example, {@code within("ann").above(5)} begins behind all positions that start with the
- * encodings of "ann" and 5, and ends behind all that start with that of "ann".
+ * <p>For example, the range for {@code within("ann").above(5)} starts after all positions that
+ * begin with the encodings of "ann" and 5, and ends after all positions that begin with the
+ * encoding of "ann".
  */
 final class QueryBounds {
   private final ViewQuery.Parts<?> query;
 
-  /** Such a key is stored without a mark of its end. */
+  /**
+   * True if the query is by key and the table's keys are plain strings. Unlike a part of a compound
+   * key, such a key is stored without a terminator.
+   */
   private final boolean isPlainText;
 
-  /** The common beginning of all that the query selects. */
+  /** The encoded prefix that all selected keys or index keys share. */
   private final byte[] fixed;
 
   private byte[] from;

@@ -26,19 +26,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches the readers of a view to its rebuild when that has caught up.
+ * Switches the readers of a view to its rebuild when the rebuild has caught up. A rebuild fills a
+ * new <em>build</em> (a separate set of offsets and rows), while readers still use the
+ * <em>served</em> build. The instances of the projection call {@link #attempt} repeatedly during
+ * the rebuild.
  *
- * <p>Catching up once is not enough. While the rebuild reaches event 100, the served generation may
- * commit 101, which a reader would see and then lose. So the served generation is frozen first, and
- * the rebuild catches up once more. That usually takes a few requests.
+ * <p>Catching up once is not enough. While the rebuild reaches event 100, the served build may
+ * commit event 101. A reader could see the effect of event 101, and then see it disappear after the
+ * switch. So the served build is first <em>frozen</em>, which stops it from processing events, and
+ * the rebuild catches up once more. This usually takes only a few requests.
  *
  * <p>If the rebuild does not catch up, for example because one of its instances has just failed,
- * the served generation is thawed, and a later attempt begins again. Each step is stored, so an
- * attempt may end anywhere, and any number may run at once. Every instance makes attempts during a
- * freeze, so the freeze also ends if the node that began it has crashed.
+ * the served build is <em>thawed</em> so that it processes events again, and a later attempt starts
+ * over. Each step is stored, so an attempt may be interrupted at any point, and any number of
+ * attempts may run concurrently. During a freeze, every instance makes attempts, so the freeze is
+ * resolved even if the node that started it has crashed.
  *
- * @param buildNumber that the rebuild fills
- * @param pause waits before the next look at the backlog
+ * @param buildNumber the number of the build that the rebuild fills
+ * @param pause returns a stage that completes when the rebuild's backlog (its unprocessed events)
+ *     should be checked again
  */
 public record RebuildSwitchover(
     StoredProjection stored, long buildNumber, Supplier<CompletionStage<Done>> pause) {
@@ -47,10 +53,16 @@ public record RebuildSwitchover(
 
   private static final Duration PAUSE = Duration.ofMillis(100);
 
-  /** A rebuild that needs more pauses is not close enough to freeze the served generation. */
+  /**
+   * The maximum number of pauses within which the rebuild must catch up before the served build is
+   * frozen. A rebuild that needs longer is still too far behind.
+   */
   private static final int PAUSES_BEFORE_FREEZE = 10;
 
-  /** The served generation stands still for about this many pauses before it is thawed. */
+  /**
+   * The maximum number of pauses for which an attempt waits for the rebuild to catch up during a
+   * freeze. After that, the served build is thawed.
+   */
   private static final int PAUSES_WHILE_FROZEN = 50;
 
   public static RebuildSwitchover of(
@@ -68,10 +80,10 @@ public record RebuildSwitchover(
   }
 
   /**
-   * Takes the steps that are possible now.
+   * Performs as many steps of the switch as are currently possible.
    *
-   * @param instance the caller's key. Until the freeze, only the one with the lowest key does the
-   *     work
+   * @param instance the key of the calling instance. Until the served build is frozen, only the
+   *     instance with the lowest key does any work
    */
   public CompletionStage<Done> attempt(String instance) {
     return stored
@@ -100,7 +112,11 @@ public record RebuildSwitchover(
   }
 
   /**
-   * @param frozen was read during the freeze, so the served generation has no later event
+   * Switches to the rebuild if it catches up in time, and otherwise thaws the served build if that
+   * can run during the rebuild.
+   *
+   * @param frozen a state that was read during the freeze, so the served build contains no event
+   *     that was written after this read
    */
   private CompletionStage<Done> switchOrThaw(ProjectionState frozen) {
     return hasAllEvents(frozen, PAUSES_WHILE_FROZEN)
@@ -141,12 +157,16 @@ public record RebuildSwitchover(
     return stored.write(new ChangeRebuild(stored.name(), buildNumber, step, thaws));
   }
 
-  /** Whether the rebuild processes all events that are stored now, within a number of pauses. */
+  /**
+   * Returns true if the rebuild is ready for the switch and, within the given number of pauses,
+   * processes all events that are stored now.
+   */
   private CompletionStage<Boolean> hasAllEvents(ProjectionState state, int pauses) {
     if (!isReady(state)) {
       return completedStage(false);
     }
-    // A swept event is in no backlog, and the rebuild may not have stored its gap yet.
+    // Also check for deleted events that were physically removed. They do not appear in the
+    // backlog, and the rebuild may not have recorded yet that it has missed them.
     var gaps = new GapDetector(stored, buildNumber);
     return catchesUp(positionsIn(state), SourceBacklog.NOW, pauses)
         .thenCompose(
@@ -176,7 +196,11 @@ public record RebuildSwitchover(
     return keys.min(String::compareTo).equals(Optional.of(instance));
   }
 
-  /** The target stays that of the first look, because under load the source's end moves on. */
+  /**
+   * Polls the backlog of the given positions, and returns true if it becomes empty within the given
+   * number of pauses. The target offset is set by the first poll and then kept, because under load
+   * the end of the source keeps advancing.
+   */
   private CompletionStage<Boolean> catchesUp(List<Position> positions, long upTo, int pauses) {
     return stored
         .client()

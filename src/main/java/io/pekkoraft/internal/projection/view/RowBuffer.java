@@ -16,24 +16,34 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One transaction on its node: the rows that it has loaded, and the changes of its envelopes.
+ * The local state of one transaction of a view: the rows that it has loaded, and the uncommitted
+ * changes of its <em>steps</em>. A step is normally the handler call for one envelope. {@link
+ * ViewWriter} runs the steps through this class and then commits the result.
  *
- * <p>A request for each row that a handler reads would limit a projection to one event per round
- * trip. So a call that misses a row or a range is discarded, and the calls for the later envelopes
- * are made too, only to see what they miss. One request loads all of that, and the calls are
- * repeated. For 500 events that each update a row, that makes one read and one commit. Calvin calls
- * this a reconnaissance query (Thomson et al., 2012, §3.2.1).
+ * <p>If each row that a handler reads needed its own request, a projection could process only one
+ * event per round trip. So a call that <em>misses</em> a row or a range, because it is not loaded
+ * yet, is discarded. The later steps are then run as <em>trials</em>, only to find out which rows
+ * they miss. All missing rows are loaded together, and the calls are repeated. For 500 events that
+ * each update one row, this takes one read and one commit. Calvin calls this technique a
+ * reconnaissance query (Thomson et al., 2012, §3.2.1).
  *
- * <p>A handler that looks up something for each of 2 000 rows would be called 2 000 times that way.
- * So after a few discarded calls for an envelope, the next one waits for its rows.
+ * <p>With this method alone, a handler that makes 2,000 successive lookups would be called 2,000
+ * times. So after a few discarded calls for one step, the next call blocks until its rows are
+ * loaded.
  */
 final class RowBuffer {
-  /** With more loaded bytes, a transaction takes no further envelopes. */
+  /**
+   * Once a transaction has loaded more than this number of bytes, it loads no rows for further
+   * steps, and leaves those steps to the next transaction.
+   */
   private static final int MAX_LOADED_BYTES = 1 << 20;
 
   private static final int MAX_TRIALS = 4;
 
-  /** Of a commit that fits one Raft command. Only a single step may make a larger one. */
+  /**
+   * The maximum size of a commit that fits in one Raft command. Only a transaction with a single
+   * step may make a larger commit.
+   */
   final int maxBytes;
 
   final ViewCodec codec;
@@ -46,25 +56,34 @@ final class RowBuffer {
   private final Set<String> reads = new LinkedHashSet<>();
   private final Set<Range> ranges = new LinkedHashSet<>();
 
-  /** How many each step has had; the maximum once a trial has missed nothing. */
+  /**
+   * The number of trial calls that each step has had. The number is set to {@link #MAX_TRIALS} once
+   * a trial has missed nothing, so that the step is not tried again.
+   */
   private final int[] trials;
 
   private long readBytes;
   private int done;
 
-  /** For the step that is next. */
+  /** The number of calls that have been discarded for the current step. */
   private int discardedCalls;
 
   private boolean isFull;
 
-  /** False once trials have found nothing, as when each key follows from the step before it. */
+  /**
+   * False once a round of trials has found no additional rows to load. This happens, for example,
+   * if each step's key depends on the result of the previous step.
+   */
   private boolean areTrialsUseful = true;
 
   private Optional<Throwable> failure = Optional.empty();
 
   /**
-   * @param needed by the next step
-   * @param expected those, and what later steps will probably need
+   * The rows and ranges to load before the transaction continues.
+   *
+   * @param needed the rows and ranges that the current step needs
+   * @param expected everything in {@code needed}, plus the rows and ranges that later steps will
+   *     probably need
    */
   record Load(Misses needed, Misses expected) {}
 
@@ -78,10 +97,13 @@ final class RowBuffer {
     this.maxBytes = source.run.registration().maxBytes();
   }
 
-  /** Runs the next steps. Returns what to load before it can go on; empty when it is to commit. */
+  /**
+   * Runs as many of the remaining steps as possible. Returns the data that must be loaded before
+   * the transaction can continue, or empty if the transaction is ready to commit.
+   */
   Optional<Load> run() {
     for (; done < steps.size(); done++, discardedCalls = 0) {
-      // The sizes are estimates, so a quarter stays free.
+      // Leave a quarter of the space unused, because the sizes are only estimates.
       var room = maxBytes / 4 * 3 - readBytes - changes.bytes();
       if (done > 0 && room <= 0) {
         isFull = true;
@@ -104,7 +126,8 @@ final class RowBuffer {
       reads.addAll(call.reads);
       ranges.addAll(call.ranges);
       if (thrown.isPresent()) {
-        // A later step is left to the next transaction, so that the earlier ones are committed.
+        // Report the failure only for the first step. A later step that fails is left to the next
+        // transaction, so that the steps before it are committed.
         failure = thrown.filter(it -> done == 0);
         break;
       }
@@ -123,7 +146,9 @@ final class RowBuffer {
         continue;
       }
       var trial = new HandlerCall(this, Mode.TRIAL);
-      trial.run(steps.get(next)); // It lacks the changes before it, so its failure means nothing.
+      // Ignore a failure of the trial, because the trial does not see the changes of the steps that
+      // have not run yet.
+      trial.run(steps.get(next));
       trials[next] = trial.hasMissed() ? trials[next] + 1 : MAX_TRIALS;
       all.addAll(trial.missed);
       room -= trial.bytes();
@@ -132,7 +157,7 @@ final class RowBuffer {
     return all;
   }
 
-  /** How many steps the transaction has. */
+  /** Returns the number of steps that have completed, and that the commit will include. */
   int done() {
     return done;
   }
@@ -141,12 +166,18 @@ final class RowBuffer {
     return isFull;
   }
 
-  /** Of the first step. The transaction then has only that step's reads. */
+  /**
+   * Returns the failure of the first step, or empty if that step has not failed. After such a
+   * failure, the transaction contains only the reads of that step.
+   */
   Optional<Throwable> failure() {
     return failure;
   }
 
-  /** The keys are sorted, because the store looks up and inserts neighboring keys faster. */
+  /**
+   * Returns the reads and changes for the commit request. The keys are sorted, because the store
+   * looks up and inserts neighboring keys faster.
+   */
   Transaction toTransaction(String instance, Reservation reservation) {
     return new Transaction(
         Optional.of(instance),

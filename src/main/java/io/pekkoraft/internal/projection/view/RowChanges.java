@@ -17,15 +17,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of rows that are not committed yet, at most one for each key. A handler must see its own
- * changes, also in a query by range or by index. So they can be searched in the order of the store,
- * and merged with the stored rows. Not thread-safe.
+ * The uncommitted row changes of a handler call or a transaction of a view, with at most one change
+ * per key.
+ *
+ * <p>A handler must see its own changes, even in a query by key range or by index. The changes can
+ * therefore be searched in the same order as the stored rows, so that {@link HandlerCall} can merge
+ * the two. This class is not thread-safe.
  */
 final class RowChanges {
   private final Map<String, RowChange> byKey = new LinkedHashMap<>();
 
-  // The rows that are put, by their positions. Both are null until the first query, because most
-  // handlers have none.
+  // The written (not deleted) rows, sorted by their positions in key order and in the indexes. Both
+  // maps are null until the first query, because most handlers make no queries.
   private @Nullable NavigableMap<Bytes, RowChange> rows;
   private @Nullable NavigableMap<Bytes, RowChange> indexEntries;
 
@@ -60,7 +63,10 @@ final class RowChanges {
     return byKey.containsKey(key);
   }
 
-  /** Of a key that has a change; empty if that deletes the row. */
+  /**
+   * Returns the new value of a row, or empty if the change deletes the row. The key must have a
+   * change.
+   */
   Optional<Payload> valueOf(String key) {
     return byKey.get(key).value();
   }
@@ -69,14 +75,15 @@ final class RowChanges {
     return byKey.values();
   }
 
-  /** About what they add to a commit. */
+  /** Returns the approximate number of bytes that the changes add to a commit. */
   long bytes() {
     return bytes;
   }
 
   /**
-   * The first rows that are put within a range, in its order. A row with several values in an index
-   * appears once.
+   * Returns the first {@code limit} written rows within the range, in the order of the range,
+   * excluding the keys that match {@code isHidden}. A row with several values in an index appears
+   * only once.
    */
   List<MatchedRow> find(RowRange range, int limit, Predicate<String> isHidden) {
     var found = new ArrayList<MatchedRow>();

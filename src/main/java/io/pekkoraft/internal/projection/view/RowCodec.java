@@ -27,14 +27,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Serializes the rows of one table, and computes their stored keys and index keys. Each error names
- * the row.
+ * Serializes and deserializes the rows of one table of a view, and computes their stored keys and
+ * index keys (see {@link RowKeys}). It also enforces the size limits on keys, rows and indexed
+ * values. The exception for a row that cannot be stored or read names that row.
  */
 final class RowCodec<R> {
-  /** Of a key, and of an indexed value. */
+  /** The maximum size of a row's key, and of an indexed value. */
   private static final int MAX_KEY_BYTES = 1024;
 
-  /** Of one row in one index. */
+  /** The maximum number of values that one row may have in one index. */
   private static final int MAX_VALUES = 1000;
 
   final ViewTable<R> table;
@@ -54,10 +55,10 @@ final class RowCodec<R> {
   }
 
   /**
-   * The key as the store has it.
+   * Converts the application's key of a row to the key under which the store keeps the row.
    *
    * @param key a {@code String} or a {@code ViewKey}
-   * @throws IllegalArgumentException if it has another type than the keys of the table
+   * @throws IllegalArgumentException if the key does not have the key type of the table
    */
   String storedKey(Object key) {
     Objects.requireNonNull(key, "The key of a row must not be null");
@@ -81,7 +82,10 @@ final class RowCodec<R> {
             + ". Pass ViewKey.of with the types that withKey declares.");
   }
 
-  /** Like {@link #storedKey}, for a handler, whose keys become part of a commit. */
+  /**
+   * Returns the same key as {@link #storedKey}, and also enforces the size limit. This method is
+   * for the keys that a handler uses, because they become part of a commit.
+   */
   String validKey(Object key) {
     var stored = storedKey(key);
     var bytes = keyType.equals(KeyType.TEXT) ? RecordOutput.utf8(stored).length : stored.length();
@@ -99,7 +103,8 @@ final class RowCodec<R> {
 
   R decode(String key, Payload payload) {
     try {
-      // Scala's classOf[Long] is the primitive type.
+      // Skip the checked cast for a primitive row type, such as Scala's classOf[Long], because the
+      // decoded value is boxed.
       @SuppressWarnings("unchecked")
       var row = (R) CompletionStages.await(serializer.decode(payload));
       return table.rowType().isPrimitive() ? row : table.rowType().cast(row);
@@ -116,7 +121,10 @@ final class RowCodec<R> {
   }
 
   /**
-   * @param maxBytes of a Raft command, which must have room for the row with its index keys
+   * Serializes a row and computes its index keys.
+   *
+   * @param maxBytes the maximum size of a commit that fits in one Raft command, which must have
+   *     room for the row and its index keys
    */
   RowChange encode(String key, R row, int maxBytes) {
     if (row == null) {
@@ -162,8 +170,9 @@ final class RowCodec<R> {
   }
 
   /**
-   * Rejects a row that its serializer changes. For example, Scala's {@code Map[Long, Int]} comes
-   * back with keys of the type {@code String}, so the next event would not find its counter.
+   * Rejects a row that is different after serialization and deserialization. For example, Scala's
+   * {@code Map[Long, Int]} can be deserialized with {@code String} keys, so the handler would not
+   * find its counter when it processes the next event.
    */
   private void requireUnchanged(String key, R row, Object readBack) {
     var difference = serializer.differenceOfRow(row, readBack);
@@ -176,9 +185,10 @@ final class RowCodec<R> {
   }
 
   /**
-   * Computes them from the row as it is read back. A serializer may round a value, and a write must
-   * get the same keys as a later backfill or check. Each index whose keys can't be computed gets
-   * its {@linkplain RowKeys#failureKeyOf failure key}.
+   * Computes the index keys of a stored row, for filling a new index. Like a write, this method
+   * uses the deserialized row, because a serializer may round a value, and a write must produce the
+   * same keys as a later backfill or check. For each index whose keys cannot be computed, the
+   * result contains the index's {@linkplain RowKeys#failureKeyOf failure key}.
    */
   List<Bytes> indexKeys(String key, Payload payload, int maxBytes) {
     if (table.indexes().isEmpty()) {
@@ -189,7 +199,9 @@ final class RowCodec<R> {
       row = decode(key, payload);
     } catch (RowFault.Unreadable e) {
       if (isTimeout(e)) {
-        throw e; // The row may be readable at the next attempt.
+        // Do not mark the indexes as failed after a timeout, because the row may be readable at the
+        // next attempt.
+        throw e;
       }
       return table.indexes().stream().map(index -> failureKey(index, e)).toList();
     }
@@ -198,14 +210,20 @@ final class RowCodec<R> {
   }
 
   /**
-   * @param mayFail tells by its id whether an index gets its failure key if {@code keysOf} throws
+   * Returns the keys of a row for all indexes of the table, and enforces the limit on their total
+   * size.
+   *
+   * @param mayFail decides, by the id of an index, what happens if the keys of the index cannot be
+   *     computed or are too large. If it returns true, the row receives the index's failure key,
+   *     and otherwise the exception is thrown
    */
   private List<Bytes> keysOfAllIndexes(
       String key,
       int maxBytes,
       Predicate<String> mayFail,
       Function<ViewIndex<R, ?>, List<Bytes>> keysOf) {
-    // The indexes that are in use come first, so that a new one can't take their room.
+    // Process the indexes that are in use first, so that a new index cannot use up their share of
+    // the size limit.
     var indexes = new ArrayList<ViewIndex<R, ?>>(table.indexes());
     if (indexFailures.anyMayFail()) {
       indexes.sort(Comparator.comparing(index -> indexFailures.mayFail(idOf(index))));
@@ -219,7 +237,8 @@ final class RowCodec<R> {
         requireFit(key, "indexed values", total, maxBytes / 4, " Index fewer or shorter ones.");
         all.addAll(keys);
         bytes = total;
-      } catch (Exception | Error e) { // Scala's ??? and a missing class throw an Error.
+        // Catch errors too, because Scala's ??? and a missing class throw an Error.
+      } catch (Exception | Error e) {
         if (e instanceof OutOfMemoryError || !mayFail.test(idOf(index))) {
           throw e;
         }
@@ -270,7 +289,8 @@ final class RowCodec<R> {
       throw noValidValue(index, key, e);
     }
     for (var indexKey : keys) {
-      var bytes = indexKey.size() - id.length() - 2; // Without the two ends.
+      // Exclude the terminators of the id and the value.
+      var bytes = indexKey.size() - id.length() - 2;
       requireFit(
           key, "an indexed value", bytes, MAX_KEY_BYTES, " Index only its beginning, or a hash.");
     }
@@ -304,16 +324,22 @@ final class RowCodec<R> {
     }
   }
 
-  /** Fails if the application computes another key than a row has in one of these indexes. */
+  /**
+   * Throws an {@link IllegalStateException} if, for any of the given complete indexes, the
+   * application now computes different index keys for the row than those that are stored.
+   */
   void requireSameIndexKeys(RowChange stored, List<String> completeIndexes) {
     R row;
     try {
       row = decode(stored.key(), stored.value().orElseThrow());
     } catch (RowFault.Unreadable e) {
       if (isTimeout(e)) {
-        throw e; // Each further row would wait as long for the serializer.
+        // Abort the check, because each further row would wait for the same serializer timeout.
+        throw e;
       }
-      return; // Such a row fails only what needs it, so that a handler can still replace it.
+      // Ignore an unreadable row here. It fails only the operations that read it, so that a handler
+      // can still replace it.
+      return;
     }
     for (var index : table.indexes()) {
       if (completeIndexes.contains(idOf(index))

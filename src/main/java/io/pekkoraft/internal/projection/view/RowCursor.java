@@ -11,26 +11,42 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The part of a query that is still to be read.
+ * The position of a query on a view (a read model whose tables are kept in the event store). A
+ * query is read page by page, and the cursor describes the rows that have not been read yet. The
+ * cursor also converts this position to and from the page token that an application passes to
+ * continue a query.
  *
- * @param clearedIn as the first page of the query had it; empty before its first page
+ * @param range the rows that remain to be read
+ * @param clearedIn a number that changes when the view is dropped, as reported with the previous
+ *     page, or empty before the first page. {@link StoredProjection#scan} compares this number to
+ *     detect that the view was dropped between two pages
  */
 public record RowCursor(RowRange range, OptionalLong clearedIn) {
 
   /**
-   * @throws IllegalArgumentException if the page token is malformed, or belongs to another order
+   * Returns a cursor at the start of the query, or at the position of the query's page token if the
+   * query has a token.
+   *
+   * @throws IllegalArgumentException if the page token is malformed, or was issued for a different
+   *     table, index or sort direction
    */
   public static RowCursor of(ViewQuery<?, ?> query) {
     return of(query.parts().table().name(), query);
   }
 
-  /** For an operator, who has no declaration of the table. */
+  /**
+   * Returns a cursor for running the query on the table with the given name. Operator commands use
+   * this method, because they do not have the application's declaration of the table.
+   */
   public static RowCursor of(String table, ViewQuery<?, ?> query) {
     var first = new RowCursor(QueryBounds.rangeOf(table, query.parts()), OptionalLong.empty());
     return query.parts().pageToken().map(first::continuedAt).orElse(first);
   }
 
-  /** Empty after the last page. */
+  /**
+   * Returns the cursor for the rows that follow {@code page}, or empty if {@code page} is the last
+   * page.
+   */
   Optional<RowCursor> after(RowPage page) {
     return page.next().map(position -> continuedAt(position, page.source().clearedIn()));
   }
@@ -39,7 +55,10 @@ public record RowCursor(RowRange range, OptionalLong clearedIn) {
     return new RowCursor(range.continuedAt(position), OptionalLong.of(ofPage));
   }
 
-  /** The token with which the query continues after a page; empty after the last. */
+  /**
+   * Returns the page token with which the query continues after {@code page}, or empty if {@code
+   * page} is the last page.
+   */
   public Optional<String> tokenAfter(RowPage page) {
     return page.next()
         .map(it -> new RecordOutput().text(order()).bytes(it).number(page.source().clearedIn()))

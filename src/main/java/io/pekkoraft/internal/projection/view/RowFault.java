@@ -1,8 +1,15 @@
 package io.pekkoraft.internal.projection.view;
 
-/** The errors of a row. They tell the recovery strategy whether the envelope is at fault. */
+/**
+ * The exceptions that are thrown when a row of a view (a read model in the event store) cannot be
+ * stored or read. The type of the exception indicates whether the envelope that is being processed
+ * is at fault. The projection's recovery strategy may skip the envelope only in that case.
+ */
 public interface RowFault {
-  /** The changes for an envelope can't be stored, and a strategy may skip it. */
+  /**
+   * Thrown if the changes that a handler has made for an envelope cannot be stored, for example
+   * because they are too large. The recovery strategy may skip the envelope.
+   */
   final class Unstorable extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
@@ -15,7 +22,11 @@ public interface RowFault {
     }
   }
 
-  /** This node can't read a row. No strategy skips for it: all events of the row would be lost. */
+  /**
+   * Thrown if this node cannot deserialize a stored row. The recovery strategy never skips an
+   * envelope because of this exception, since every event that affects the row would fail in the
+   * same way and be lost.
+   */
   final class Unreadable extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
@@ -25,8 +36,9 @@ public interface RowFault {
   }
 
   /**
-   * An asynchronous serializer has failed. No strategy skips for it, because the cause may be a
-   * service that it calls, such as a key store.
+   * Thrown if an asynchronous serializer fails to serialize a row. The recovery strategy never
+   * skips an envelope because of this exception, since the cause may be an outage of a service that
+   * the serializer calls, such as a key store.
    */
   final class SerializerFailed extends IllegalStateException {
     private static final long serialVersionUID = 1L;

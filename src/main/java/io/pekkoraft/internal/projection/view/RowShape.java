@@ -18,20 +18,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A hash of the fields that a row can have, to notice a release that has changed them and kept the
- * view's version. It covers their names and types, also in nested classes and known subclasses. The
- * order of the fields and the names of the application's classes do not count, because changing
- * them loses no data.
+ * Computes a hash of the fields of the row classes of a view (a read model in the event store). The
+ * hash is used to detect a release of the application that has changed these fields without raising
+ * the view's version number. During a rolling deployment, for example, an older release could
+ * otherwise rewrite a row and silently drop a field that it does not have.
  *
- * <p>The store keeps the hash. If this class computed another one, each view would need a new
- * version.
+ * <p>The hash covers the names and types of the fields, including the fields of nested classes and
+ * of known subclasses. It does not cover the order of the fields or the names of the application's
+ * classes, because changing those loses no data.
+ *
+ * <p>The event store persists the hash, so the algorithm must not change. If it did, every existing
+ * view would need a new version number.
  */
 final class RowShape {
-  /** Their private fields change with an upgrade, and are not what a serializer writes. */
+  /**
+   * The package prefixes of library classes, which contribute only their class names to the hash.
+   * The private fields of such a class can change with a library upgrade, and are not what a
+   * serializer writes.
+   */
   private static final List<String> LIBRARIES =
       List.of("java.", "scala.", "kotlin.", "org.apache.pekko.", "com.fasterxml.", "com.google.");
 
-  /** The classes that are being described, so that one may contain itself. */
+  /**
+   * The classes whose descriptions are currently being built. This set prevents endless recursion
+   * if a class directly or indirectly contains itself.
+   */
   private final Set<Class<?>> enclosing = new HashSet<>();
 
   private RowShape() {}
@@ -67,7 +78,11 @@ final class RowShape {
     return Arrays.stream(types).map(this::describe).collect(Collectors.joining(",", "<", ">"));
   }
 
-  /** A release fails at an enum constant that it does not know, and so drops nothing. */
+  /**
+   * Returns the description of a class that goes into the hash. The constants of an enum are
+   * omitted, because a release that reads an unknown constant fails instead of silently dropping
+   * data.
+   */
   private String describeClass(Class<?> type) {
     if (type.isArray()) {
       return describe(type.getComponentType()) + "[]";
@@ -91,7 +106,11 @@ final class RowShape {
     return LIBRARIES.stream().anyMatch(type.getName()::startsWith);
   }
 
-  /** A name with a dollar sign comes from a compiler or an agent. */
+  /**
+   * Returns the non-static, non-transient fields of a class, including the fields inherited from
+   * application classes. Fields with a dollar sign in their name are omitted, because a compiler or
+   * a Java agent has generated them.
+   */
   private static Stream<Field> fieldsOf(Class<?> type) {
     return Stream.<Class<?>>iterate(
             type, it -> it != null && !isOfLibrary(it), Class::getSuperclass)

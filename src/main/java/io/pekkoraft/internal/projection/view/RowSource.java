@@ -10,11 +10,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Serves the reads of one transaction. A linearizable read costs a request to the leader and a
- * round to a quorum, although the commit is validated anyway. So this class reads from the node's
- * own replica if the {@link LocalReadRule} allows that. If that replica is behind, the leader
- * applies the same rule to its own replica, which still saves the round. A linearizable read is the
- * last resort. Thread-safe.
+ * Reads the rows that a projection's handler needs during one transaction on a view (a read model
+ * in the event store).
+ *
+ * <p>A linearizable read costs a request to the leader and a heartbeat round to a quorum. That cost
+ * is usually unnecessary, because the leader validates a transaction's reads when the transaction
+ * commits. This class therefore tries three sources in order:
+ *
+ * <ol>
+ *   <li>This node's own replica, if the {@link LocalReadRule} allows it. The rule requires, among
+ *       other things, that the replica has applied the projection instance's previous commit.
+ *   <li>For a lookup by key, the leader's replica under the same rule. This costs a request, but no
+ *       heartbeat round.
+ *   <li>A linearizable read.
+ * </ol>
+ *
+ * <p>This class is thread-safe.
  */
 final class RowSource {
   final InstanceRun run;
@@ -23,15 +34,21 @@ final class RowSource {
   private volatile boolean mayBeOutdated;
 
   /**
-   * @param lastCommit an offset that the run has stored with its latest transaction. If empty, all
-   *     reads are linearizable
+   * Creates the row source for one attempt of a transaction.
+   *
+   * @param run the current run of the projection instance, which lasts until the instance restarts
+   * @param lastCommit one of the offsets that the run stored with its latest transaction. If empty,
+   *     all reads are linearizable
    */
   RowSource(InstanceRun run, Optional<StoredOffset> lastCommit) {
     this.run = run;
     this.lastCommit = lastCommit;
   }
 
-  /** Callbacks must not block. */
+  /**
+   * Executes a read on the cheapest source that may serve it. Callbacks on the returned stage must
+   * not block.
+   */
   <R> CompletionStage<R> read(Read<R> request) {
     if (lastCommit.isEmpty()) {
       return run.stored().read(request);
@@ -55,7 +72,11 @@ final class RowSource {
             });
   }
 
-  /** Only lookups by key take this way, because most handlers make no other reads. */
+  /**
+   * Reads from the leader's replica without confirming the leadership with a quorum. Only lookups
+   * by key are supported, because most handlers make no other reads. The result is empty for any
+   * other request, and if the {@link LocalReadRule} does not allow the read.
+   */
   @SuppressWarnings("unchecked") // The result of ReadRows is a RowPage.
   private <R> CompletionStage<Optional<R>> readAtLeaderWithoutQuorum(Read<R> request) {
     return request instanceof ReadRows rows
@@ -65,7 +86,7 @@ final class RowSource {
         : CompletableFuture.completedStage(Optional.empty());
   }
 
-  /** Whether any rows were read without a quorum, and so may be outdated. */
+  /** Returns true if any rows were read without a quorum and may therefore be outdated. */
   boolean mayBeOutdated() {
     return mayBeOutdated;
   }

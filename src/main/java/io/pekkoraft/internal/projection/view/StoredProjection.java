@@ -25,8 +25,12 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * One projection in the event store, as its instances, its readers and an operator use it. Each
- * request is repeated as {@link EventClient#ask} says. Callbacks must not block. Thread-safe.
+ * A client for the data that the event store keeps for one projection: its state, its offsets, and
+ * the rows of its view (the read model that the projection fills). The projection's instances, the
+ * readers of the view, and operator commands send their requests through this class.
+ *
+ * <p>Each request is retried until the timeout, as described at {@link EventClient#ask}. Callbacks
+ * on the returned stages must not block. This class is thread-safe.
  */
 public record StoredProjection(String name, EventClient client, Duration timeout) {
   public static StoredProjection of(PluginStore store, String name) {
@@ -42,18 +46,24 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   /**
-   * @param key of an instance; empty for all
+   * Reads the stored state of the projection with a linearizable read.
+   *
+   * @param key the key of the projection instance to include, or empty to include all instances
    */
   public CompletionStage<ProjectionState> state(Optional<String> key) {
     return read(new ReadProjection(name, key, false));
   }
 
   /**
-   * Lets an instance ask for slices that others own, and answer those that ask for its own. That
-   * costs a write, but only while a {@link SliceHandover} is under way.
+   * Advances a {@link SliceHandover}, which moves slices from one projection instance to another.
+   * The instance with the given key requests the slices that it needs from their current owners,
+   * and responds to the instances that have requested its own slices. This costs a write, so
+   * nothing is sent unless a handover is in progress.
    *
-   * @param polled the latest state that the instance has read
-   * @return the state afterwards. A failure is left to the next poll, so that orders still arrive
+   * @param polled the latest state of the projection that the instance has read
+   * @return the state after the write, or {@code polled} if no write was needed or a request
+   *     failed. A failure is not reported, so that the instance still acts on operator commands in
+   *     {@code polled}, such as a pause. The instance retries at its next poll
    */
   public CompletionStage<ProjectionState> claimSlices(ProjectionState polled, String key) {
     return SliceHandover.isUnderWay(polled.instanceOrNew(key))
@@ -64,8 +74,12 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   /**
-   * Reads the served rows of the first keys. Fails with an {@link IllegalStateException} if the
-   * view has a rejected instance.
+   * Reads rows by key from the build (the set of rows) that the view currently serves to readers.
+   * If the rows do not all fit in one page, the result covers only the first keys.
+   *
+   * <p>The stage fails with an {@link IllegalStateException} if the view is incomplete because one
+   * of its projection instances was rejected, that is, not allowed to start because it would have
+   * missed events.
    */
   public CompletionStage<RowPage> rows(List<String> keys) {
     return forReader(read(new ReadRows(name, keys)));
@@ -80,7 +94,12 @@ public record StoredProjection(String name, EventClient client, Duration timeout
                     : failure));
   }
 
-  /** Fails with an {@link IllegalStateException} if the page could lack rows. */
+  /**
+   * Reads the next page of a query from the build (the set of rows) that the view currently serves
+   * to readers. The stage fails with an {@link IllegalStateException} if rows could be missing from
+   * the result, for example because the queried index is incomplete or the view was dropped after
+   * the previous page.
+   */
   public CompletionStage<RowPage> scan(RowCursor cursor, Detail detail, int limit) {
     var scans = List.of(new Scan(cursor.range(), detail, limit));
     return forReader(read(new ScanRows(name, ProjectionRequests.SERVED, scans)))
@@ -97,7 +116,10 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   /**
-   * @param key of an instance; empty for all
+   * Pauses or resumes the projection or one of its instances. If a concurrent change prevents the
+   * write from taking effect, the write is retried.
+   *
+   * @param key the key of the projection instance, or empty for all instances
    */
   public CompletionStage<Done> setPaused(Optional<String> key, boolean isPaused) {
     return state(key)

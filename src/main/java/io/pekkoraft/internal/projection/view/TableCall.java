@@ -12,13 +12,19 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * What the transactions of both languages do in one call of a handler. Each read deserializes, so
- * that a handler which modifies a row can't change the buffered one.
+ * Implements the row operations that a projection's handler performs on a view (a read model in the
+ * event store) while it processes one envelope. The {@code ViewTransaction} classes of the Java and
+ * Scala APIs delegate to this class, which converts typed keys and rows to the stored form that
+ * {@link HandlerCall} uses. Every read deserializes the row again, so a handler that modifies the
+ * returned object cannot change the buffered row.
  *
- * <p>A method that returns rows ends the call if they are not loaded. One that only changes them
- * lets the call go on, to find out what else it needs.
+ * <p>Rows are loaded in bulk: if a handler needs rows that are not loaded yet, its call is normally
+ * discarded and then repeated after they have been loaded (see {@link RowBuffer}). A method that
+ * returns rows, such as {@link #get}, aborts the handler's call in that case. A method that only
+ * changes rows, such as {@link #update}, lets the call continue, in order to discover which other
+ * rows the handler needs.
  *
- * @param <R> the type of the rows in the table for the methods that take keys
+ * @param <R> the row type of the table on which the methods with key parameters operate
  */
 public final class TableCall<R> {
   private static final int ALL = Integer.MAX_VALUE;
@@ -31,7 +37,10 @@ public final class TableCall<R> {
     this.table = table;
   }
 
-  /** For the unnamed table, whose rows must have the type {@code R}. */
+  /**
+   * Returns the operations on the view's unnamed (default) table, whose rows must have the type
+   * {@code R}.
+   */
   public static <R> TableCall<R> of(HandlerCall call) {
     return new TableCall<>(call, Optional.empty());
   }
@@ -97,7 +106,8 @@ public final class TableCall<R> {
     var codec = codecOf(query);
     for (var match : find(query, Detail.VALUES, ALL).orElse(List.of())) {
       if (call.mayPut(match.key())) {
-        // The function may itself have changed or deleted the row.
+        // Look up the current value, because the function may have changed or deleted this row
+        // while it was applied to an earlier row.
         call.valueOf(match)
             .ifPresent(
                 it -> call.put(codec, match.key(), change.apply(codec.decode(match.key(), it))));

@@ -10,15 +10,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns once of each table that is read although no projection has declared it. The read must not
- * fail, because at a first deployment it may merely come before the projection. Thread-safe.
+ * Logs a warning when the application reads a table of a view (a read model in the event store)
+ * that no projection has declared. Such a table appears empty, which would hide a mistake such as a
+ * misspelled name. The read must not fail, because on a first deployment the reader may simply
+ * start before the projection.
+ *
+ * <p>Each table is reported once per actor system. This class is thread-safe.
  */
 final class UnfilledTables implements Extension {
   private static final ExtensionKey<UnfilledTables> ID =
       new ExtensionKey<>(system -> new UnfilledTables());
   private static final Logger LOG = LoggerFactory.getLogger(UnfilledTables.class);
 
-  /** An application might name its views after its tenants. */
+  /**
+   * The maximum number of tables that are reported. The limit bounds the memory and the log output
+   * if an application has many view names, for example one per tenant.
+   */
   private static final int MAX_WARNINGS = 1000;
 
   private final Set<String> reported = ConcurrentHashMap.newKeySet();

@@ -12,13 +12,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The {@link RowCodec}s of a view's tables. Thread-safe. */
+/**
+ * Holds one {@link RowCodec} for each table of a view (a read model in the event store). A row
+ * codec converts the application's keys and rows to and from their stored form, and computes the
+ * index keys of a row. This class also checks that a table which a handler or a reader uses is
+ * declared by the view. It is thread-safe.
+ */
 final class ViewCodec {
   final View<?> view;
   final ApplicationValues values;
   final IndexFailures indexFailures;
 
-  /** Sorted, so that their order in the declaration does not matter. */
+  /**
+   * The IDs of the indexes of all tables. The list is sorted, so the order in which the application
+   * declares the indexes does not matter.
+   */
   final List<String> indexIds;
 
   final List<String> tableNames;
@@ -45,9 +53,12 @@ final class ViewCodec {
   }
 
   /**
-   * @throws IllegalArgumentException if the view does not declare the table
+   * Returns the codec for a table.
+   *
+   * @throws IllegalArgumentException if the view does not declare a table with the same name, row
+   *     type and key type
    */
-  @SuppressWarnings("unchecked") // The classes of the rows are the same.
+  @SuppressWarnings("unchecked") // The row types are checked below.
   <R> RowCodec<R> of(ViewTable<R> table) {
     var codec = tables.get(table.name());
     if (codec == null
@@ -69,7 +80,9 @@ final class ViewCodec {
   }
 
   /**
-   * @param table empty for the unnamed one, whose type the view declares
+   * Returns the codec for a table, or for the view's unnamed (default) table.
+   *
+   * @param table the table, or empty for the unnamed table, whose row type the view itself declares
    * @throws IllegalArgumentException if the view does not declare the table
    */
   @SuppressWarnings("unchecked")
@@ -81,7 +94,10 @@ final class ViewCodec {
     return table.isPresent() ? of(table.get()) : (RowCodec<R>) tables.get(RowKeys.UNNAMED);
   }
 
-  /** A row of a table that only another release declares has none. */
+  /**
+   * Computes the index keys of a stored row. Returns an empty list if the row belongs to a table
+   * that only another release of the application declares.
+   */
   List<Bytes> indexKeys(Row row, int maxBytes) {
     var codec = tables.get(RowKeys.tableOf(row.key()));
     return codec == null

@@ -29,25 +29,38 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The reads of a view, for the readers of both languages. Thread-safe.
+ * Implements the application's reads of a view (a read model in the event store that a projection
+ * fills). The view readers of the Java and Scala APIs delegate to this class. It is thread-safe.
  *
- * <p>One request to the store is limited in size and time, so a large result is read in
- * <em>parts</em>, between which the projection goes on committing. A page, a count and {@code
- * getAll} begin again if a large change falls between their parts. A stream has already delivered
- * its earlier parts, so it can't.
+ * <p>A single request to the event store is limited in size and duration, so a large result is read
+ * in several <em>parts</em>. The projection continues to commit between the parts. A <em>large
+ * change</em> is a commit to the view that does not fit in one Raft command. If a large change
+ * happens between two parts, {@link #page}, {@link #count} and {@link #getAll} start over, so that
+ * their result does not contain only some of that change. {@link #stream} cannot start over,
+ * because it has already emitted its earlier parts.
  *
- * <p>The store returns bytes, so the application's serializers never run on a thread that reads it.
+ * <p>The event store returns rows as bytes and this class deserializes them, so the application's
+ * serializers never run on the threads that read the store.
  *
- * @param <R> the type of the rows in the table for the methods that take keys
+ * @param <R> the row type of the table on which the methods with key parameters operate
  */
 public final class ViewReads<R> {
-  /** Of a page, and of a list of keys. */
+  /**
+   * The maximum number of rows in a page or in one part of a stream, and the maximum number of
+   * distinct keys in a call of {@link #getAll}.
+   */
   private static final int MAX_ROWS = 10_000;
 
-  /** A stream may want only its first rows, so its parts grow from this size. */
+  /**
+   * The maximum number of rows in the first part of a stream. The first part is small because the
+   * consumer may need only the first few rows.
+   */
   private static final int FIRST_PART_ROWS = 64;
 
-  /** It takes a thread of the store for about 50 ms. */
+  /**
+   * The maximum number of rows that one request counts. Counting this many rows occupies a thread
+   * of the event store for about 50 ms.
+   */
   private static final int MAX_COUNT_OF_PART = 100_000;
 
   private static final int MAX_KEYS_OF_PART = 2048;
@@ -59,7 +72,10 @@ public final class ViewReads<R> {
   private final ViewCodec codec;
   private final Optional<ViewTable<R>> table;
 
-  /** Empty for tables in memory, which are never behind. */
+  /**
+   * Implements the methods that wait for the view to catch up. Empty for in-memory tables, which
+   * never lag behind the events.
+   */
   private final Optional<ViewWaits> waits;
 
   ViewReads(
@@ -140,7 +156,10 @@ public final class ViewReads<R> {
   }
 
   /**
-   * @param result gets the rows, and the token of the next page
+   * Reads one page of a query.
+   *
+   * @param result a function that builds the result from the rows and from the token of the next
+   *     page, which is empty after the last page
    */
   public <T, P> CompletionStage<P> page(
       ViewQuery<T, ?> query, int limit, BiFunction<List<ViewRow<T>>, Optional<String>, P> result) {
@@ -181,7 +200,7 @@ public final class ViewReads<R> {
             });
   }
 
-  /** The replies that make up one result. */
+  /** Accumulates the responses of the event store that together make up one result. */
   private final class Parts {
     final RowCodec<?> table;
     final List<Row> rows = new ArrayList<>();
@@ -189,7 +208,10 @@ public final class ViewReads<R> {
     Optional<String> token = Optional.empty();
     OptionalLong largeChange = OptionalLong.empty();
 
-    /** Whether two of the parts have seen different large changes. */
+    /**
+     * True if a large change (a commit that does not fit in one Raft command) happened between two
+     * of the parts, so that the result must be read again.
+     */
     boolean isTorn;
 
     Parts(RowCodec<?> table) {
@@ -207,7 +229,9 @@ public final class ViewReads<R> {
   }
 
   /**
-   * Reads again if a large change lies between two parts, so that no result has only some of it.
+   * Reads all parts of a result. If a large change (a commit that does not fit in one Raft command)
+   * happens between two parts, the read starts over, so that the result never contains only some of
+   * that change. After {@link #MAX_ATTEMPTS} attempts, the read fails with {@link Overloaded}.
    */
   private CompletionStage<Parts> whole(
       RowCodec<?> rows, Function<Parts, CompletionStage<Parts>> read, int attempt) {
@@ -248,7 +272,11 @@ public final class ViewReads<R> {
     return rows.rowOf(row.key(), row.value().orElseThrow());
   }
 
-  /** A reader with a wrong name or wrong types of keys would silently find nothing. */
+  /**
+   * Checks the reader's declaration of a table against the stored table, and returns {@code page}.
+   * Logs a warning if the table does not exist, and throws if the key types differ. Without this
+   * check, a reader with a wrong table name or key type would silently find no rows.
+   */
   private RowPage checked(RowPage page, RowCodec<?> rows) {
     var keyType = page.source().keyType();
     if (keyType.isEmpty()) {

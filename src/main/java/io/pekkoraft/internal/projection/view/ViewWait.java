@@ -26,20 +26,37 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.Done;
 
 /**
- * One wait of a reader, until the served generation of a view includes a {@link WaitGoal}. It
+ * A single wait for a view (a read model in the event store) to catch up with a {@link WaitGoal},
+ * such as "event 7 of this entity". {@link ViewWaits} creates one instance for each call by the
+ * application. The wait applies to the build (the set of rows) that the view serves to readers, and
  * writes nothing.
  *
- * <p>A wait is normally one {@link AwaitView}, which the leader of the view's group holds until the
- * view has passed the goal. This class sends further requests in three cases: the hold has expired,
- * the events lie in other groups, or the view may have skipped or missed some of them.
+ * <p>A wait normally consists of one {@link AwaitView} request to the leader of the event group
+ * (the Raft group) that stores the view. The request is a long poll: the leader <em>holds</em> it
+ * until the projection's offsets have passed the goal. If the hold time expires first, the leader
+ * responds with an <em>obstacle</em>, which describes why the view is still behind.
  *
- * <p>Each step follows the answer to the one before it, so only {@link #expire} runs beside them.
+ * <p>This class sends further requests in three cases:
+ *
+ * <ul>
+ *   <li>The hold time has expired.
+ *   <li>The events are stored in other event groups, which the leader cannot inspect.
+ *   <li>The projection may have skipped events, or may have missed events that were deleted and
+ *       swept (physically removed) before it read them.
+ * </ul>
+ *
+ * <p>Each step starts when the previous step has received its response, so only {@link #expire} can
+ * run concurrently with a step.
  */
 final class ViewWait {
-  /** The leader does not learn of a cancellation, and frees the request after at most this time. */
+  /**
+   * The maximum time for which the leader holds one request before it responds. The leader is not
+   * notified when a wait is cancelled, so this limit determines how long an abandoned request uses
+   * the leader's resources.
+   */
   static final Duration MAX_HOLD = Duration.ofSeconds(10);
 
-  /** Completing it from outside ends the wait. */
+  /** The outcome of the wait. If other code completes or cancels this future, the wait stops. */
   final CompletableFuture<Done> result = new CompletableFuture<>();
 
   private final StoredProjection stored;
@@ -48,7 +65,10 @@ final class ViewWait {
   private final long startNanos;
   private final String subject;
 
-  /** What the leader has last reported, for the message of a timeout. */
+  /**
+   * The most recently reported reason why the view does not include the goal yet. The reason is
+   * included in the message of the timeout exception.
+   */
   private volatile Optional<String> obstacle = Optional.empty();
 
   private ViewWait(
@@ -60,7 +80,10 @@ final class ViewWait {
     this.subject = subject;
   }
 
-  /** The caller must call {@link #expire} after the timeout. */
+  /**
+   * Starts waiting until the view includes the given event and the earlier events of the same
+   * entity. The caller must call {@link #expire} when the timeout has elapsed.
+   */
   static ViewWait forEvent(
       StoredProjection stored,
       String persistenceId,
@@ -82,7 +105,10 @@ final class ViewWait {
     return wait;
   }
 
-  /** The caller must call {@link #expire} after the timeout. */
+  /**
+   * Starts waiting until the view includes all events of its sources that were acknowledged before
+   * this call. The caller must call {@link #expire} when the timeout has elapsed.
+   */
   static ViewWait forCurrent(
       StoredProjection stored, List<String> sources, Duration timeout, LongSupplier nanoTime) {
     var wait = new ViewWait(stored, timeout, nanoTime, "all that was acknowledged before the call");
@@ -94,14 +120,19 @@ final class ViewWait {
     return stored.client().layout().count() == 1;
   }
 
-  /** The requests are not chained, because a long wait would pile their stages up. */
+  /**
+   * Sends the next {@link AwaitView} request, unless the wait has finished or its timeout has
+   * elapsed. This method returns no stage, because chaining each request to the previous one would
+   * accumulate stages during a long wait.
+   */
   private void askLeader(WaitGoal goal, List<Waiting> entries) {
     var sentAt = nanoTime.getAsLong();
     var remaining = timeout.minusNanos(sentAt - startNanos);
     if (result.isDone() || remaining.isNegative() || remaining.isZero()) {
       return;
     }
-    // The first hold expires before the timeout, so that the timeout's message has the obstacle.
+    // Until an obstacle is known, hold the request for at most half of the remaining time, so that
+    // the leader reports the obstacle in time for the timeout's error message.
     var wanted = obstacle.isPresent() ? remaining : remaining.dividedBy(2);
     var hold = Duration.ofMillis(Math.min(MAX_HOLD.toMillis(), wanted.toMillis() + 1));
     var request = new AwaitView(stored.name(), goal, isOnlyGroup(), entries, hold.toMillis());
@@ -117,7 +148,8 @@ final class ViewWait {
                 result.completeExceptionally(new Overloaded(tooMany.getMessage() + advice()));
               } else if (FeedReader.isOutage(cause)
                   && nanoTime.getAsLong() - sentAt >= hold.toNanos()) {
-                // A new leader begins the hold anew, so the request can time out without an outage.
+                // Retry, because a new leader restarts the hold time, so a request can time out
+                // even though the event store is available.
                 obstacle = Optional.of(cause.getMessage());
                 askLeader(goal, entries);
               } else {
@@ -138,7 +170,12 @@ final class ViewWait {
     return completedStage(Done.done());
   }
 
-  /** Decides what the leader could not. It has found no part of the source that is behind. */
+  /**
+   * Continues a wait that the leader could not decide. The leader has found no part of the
+   * projection's source in which the view is behind, but it cannot inspect other event groups. This
+   * method checks those groups for unprocessed events, and then either waits again or calls {@link
+   * #finish}.
+   */
   private CompletionStage<?> decide(WaitGoal goal, ProjectionState state, boolean hasSkipped) {
     requireReachable(goal, state);
     if (isOnlyGroup()) {
@@ -177,7 +214,11 @@ final class ViewWait {
     }
   }
 
-  /** The offsets have passed the goal. That does not prove that the view has processed it. */
+  /**
+   * Completes the wait after the projection's offsets have passed the goal. The offsets do not
+   * prove that the events were processed, so the wait fails if the projection may have skipped or
+   * missed a relevant event.
+   */
   private CompletionStage<Void> finish(WaitGoal goal, ProjectionState state, boolean hasSkipped) {
     if (state.skips().isMoved() || state.skips().hasUnlisted()) {
       throw leftOut("it is incomplete");
@@ -199,8 +240,13 @@ final class ViewWait {
   }
 
   /**
-   * Looks the entity up again, because events may have been swept during the wait. The store does
-   * not know whose events a gap has, but an entity that still has all its events has none in it.
+   * Returns the reason why the view may have missed events of the awaited entity, or empty if there
+   * is no such reason.
+   *
+   * <p>A projection has a gap if deleted events were swept (physically removed) before it read
+   * them. The event store does not record which entities a gap affects, but an entity that still
+   * has all of its events cannot be affected. This method looks up the entity again, because some
+   * of its events may have been swept during the wait.
    */
   private CompletionStage<Optional<String>> whyEntityIsIncomplete(
       WaitGoal.Event event, ProjectionState state) {
@@ -236,7 +282,11 @@ final class ViewWait {
         .thenApply(hasEvents -> hasEvents ? Optional.of(reason) : Optional.empty());
   }
 
-  /** An event that was swept is in no backlog, even if the projection has not read it. */
+  /**
+   * Returns {@code reason} if events were swept (physically removed) before the projection read
+   * them, or empty otherwise. This check is needed because a search for unprocessed events cannot
+   * find swept events.
+   */
   private CompletionStage<Optional<String>> ifAnyIsMissed(ProjectionState state, String reason) {
     return new GapDetector(stored, state.header().buildNumber())
         .lacksSweptEvents(state)
@@ -259,7 +309,7 @@ final class ViewWait {
     return " See `pekko-raft ctl projections " + stored.name() + "`.";
   }
 
-  /** Fails the wait, unless it has ended. */
+  /** Fails the wait with a {@link TimeoutException}, unless the wait has already finished. */
   void expire() {
     result.completeExceptionally(
         new TimeoutException(

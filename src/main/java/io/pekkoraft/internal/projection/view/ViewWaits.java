@@ -17,12 +17,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Lets the readers of a view wait until it includes a write. A write is acknowledged before the
- * view's projection has processed it, so a read right after it could miss it. This class checks the
- * arguments and keeps the timeout; each {@link ViewWait} decides when it has ended. Thread-safe.
+ * Lets the readers of a view (a read model in the event store) wait until the view includes a given
+ * write. A write is acknowledged before the view's projection has processed it, so a read
+ * immediately after the write might not reflect it.
+ *
+ * <p>This class validates the arguments and schedules the timeout. It creates a {@link ViewWait}
+ * for each call, which decides when the view has caught up. This class is thread-safe.
  */
 final class ViewWaits {
-  /** Pekko's scheduler refuses much longer delays. */
+  /**
+   * The maximum timeout of a wait. A limit is needed because Pekko's scheduler rejects much longer
+   * delays.
+   */
   private static final Duration MAX_WAIT = Duration.ofDays(30);
 
   private final ActorSystem<?> system;
@@ -70,7 +76,7 @@ final class ViewWaits {
     result.whenComplete(
         (done, failure) -> {
           timer.cancel();
-          wait.result.cancel(false); // In case the caller has cancelled.
+          wait.result.cancel(false); // Stop the wait if the caller has cancelled the result.
         });
     return result;
   }

@@ -42,14 +42,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
-/** Commits the transactions of one run of an instance, one at a time, and fills new indexes. */
+/**
+ * Runs a projection's handler and commits the resulting changes to a view (a read model in the
+ * event store). A writer belongs to one <em>run</em> of a projection instance, which lasts from a
+ * start of the instance until its next restart.
+ *
+ * <p>A <em>step</em> is the handler applied to one envelope. The writer combines as many steps as
+ * fit into one transaction, which stores the changed rows and the offsets atomically, and commits
+ * one transaction at a time. Transactions are optimistic. For example, if two instances increment
+ * the same row concurrently, the event store rejects the second commit as a conflict, and that
+ * instance's writer runs its steps again on the new value.
+ *
+ * <p>The writer also performs the <em>backfill</em>, which adds the existing rows to a newly
+ * declared index.
+ */
 public final class ViewWriter {
   private static final Logger LOG = LoggerFactory.getLogger(ViewWriter.class);
 
-  /** The most envelopes in a transaction. */
+  /** The maximum number of steps (envelopes) in one transaction. */
   public static final int MAX_STEPS = 1024;
 
-  /** A transaction that has lost so often reserves the next commit when it loses again. */
+  /**
+   * The number of conflicts after which a transaction asks for a {@link Reservation}. If the
+   * transaction then conflicts again, the event store reserves the next commit for it, so that
+   * competing instances cannot starve it.
+   */
   private static final int CONFLICTS_BEFORE_RESERVING = 1;
 
   private static final long MIN_RESERVATION_MILLIS = 1_000;
@@ -65,24 +82,32 @@ public final class ViewWriter {
   private final ExecutionContextExecutor handlers;
   private final int maxDiscardedCalls;
 
-  /** About how many steps fill a transaction. The rows of further ones would be loaded in vain. */
+  /**
+   * An estimate of the number of steps that fit in one transaction. An attempt considers at most
+   * this many steps, because the rows for any further steps would be loaded and then not used.
+   */
   private int window = MAX_STEPS;
 
   private boolean hasWaitedForIndex;
 
   /**
-   * An offset that the latest transaction has stored. The local replica may serve the reads of the
-   * next transaction if it has this offset. Empty while reads go to the leader: until the first
-   * commit of the run, and until a transaction has committed at its first attempt.
+   * One of the offsets that the latest transaction stored. A replica that has applied this offset
+   * may serve the reads of the next transaction without a quorum (see {@link RowSource}).
+   *
+   * <p>Empty while reads must be linearizable, which is the case before the first commit of the
+   * run, and after a retry until a transaction commits on its first attempt.
    */
   private Optional<StoredOffset> lastCommit = Optional.empty();
 
   /**
-   * @param steps how many are committed; 0 after a failure, and while a handler needs an index that
-   *     is being filled
-   * @param offsets that are stored with these steps
-   * @param skips that are stored with these steps
-   * @param failure of the handler in the first step, or the reason why its changes can't be stored
+   * The result of {@link ViewWriter#commitSome}.
+   *
+   * @param steps the number of steps that were committed. It is 0 if the first step failed, or if
+   *     the handler needs an index that is still being filled
+   * @param offsets the offsets that were stored with these steps
+   * @param skips the records of skipped envelopes that were stored with these steps
+   * @param failure the exception that the handler threw in the first step, or the reason why the
+   *     changes of that step cannot be stored
    */
   public record Result(
       int steps, List<StoredOffset> offsets, List<SkipRecord> skips, Optional<Throwable> failure) {
@@ -92,7 +117,10 @@ public final class ViewWriter {
   }
 
   /**
-   * @param onIndexFailure gets the first failure of each index that is being filled
+   * Creates the writer for one run of a projection instance.
+   *
+   * @param onIndexFailure a callback that receives the first failure of the index function of each
+   *     index that is still being filled
    */
   public ViewWriter(
       ActorSystem<?> system, InstanceRun run, View<?> view, Consumer<Throwable> onIndexFailure) {
@@ -128,9 +156,12 @@ public final class ViewWriter {
   }
 
   /**
-   * Fails if an index has kept its name, but computes other values than those that are stored. Call
-   * it before the first commit. Functions can't be compared, and a view may be too large to read at
-   * each start, so it tries them on the first and the last rows of each table.
+   * Checks that the view's index functions still compute the index values that are stored. The
+   * stage fails if an index has kept its name but now computes different values. Call this method
+   * before the first commit.
+   *
+   * <p>Functions cannot be compared directly, and a view may be too large to read at every start.
+   * The check therefore applies the functions only to the first and the last rows of each table.
    */
   public CompletionStage<Done> checkIndexes() {
     var checked = CompletableFuture.completedStage(Done.done());
@@ -160,11 +191,18 @@ public final class ViewWriter {
   }
 
   /**
-   * Commits the first steps, as many as fit one transaction. The stage fails only if the store
-   * does. Otherwise it completes on the dispatcher of the projections.
+   * Runs as many of the given steps as fit in one transaction, starting with the first step, and
+   * commits them.
    *
-   * @param offsetsAfter gives the offsets to store with a number of steps
-   * @param skipsBefore gives the skips that those offsets pass
+   * <p>A failure of the handler is reported in the result. The stage itself fails if a request to
+   * the event store fails, if the handler throws a fatal error, or if the run cannot continue, for
+   * example because the projection was paused. On success, the stage completes on the projection
+   * dispatcher.
+   *
+   * @param offsetsAfter a function that returns the offsets to store if the given number of steps
+   *     is committed
+   * @param skipsBefore a function that returns, for the same number of steps, the records of the
+   *     skipped envelopes that those offsets move past
    */
   public CompletionStage<Result> commitSome(
       List<? extends Step> steps,
@@ -175,7 +213,12 @@ public final class ViewWriter {
         .exceptionallyCompose(this::awaitIndex);
   }
 
-  /** The run must go on, because it fills the index beside its transactions. */
+  /**
+   * Handles a transaction that failed because the handler queried an index that is still being
+   * filled: pauses briefly, and then returns a result without a commit. The run must not fail in
+   * this case, because the run itself fills the index, concurrently with its transactions. Any
+   * other failure is passed on.
+   */
   private CompletionStage<Result> awaitIndex(Throwable failure) {
     if (!(ExceptionCauses.unwrapped(failure) instanceof LoadedRows.IndexIncomplete refusal)) {
       return CompletableFuture.failedStage(failure);
@@ -193,12 +236,14 @@ public final class ViewWriter {
   }
 
   /**
-   * Repeats a transaction until it meets no conflict.
+   * Runs one transaction, and retries it until it no longer conflicts with other commits.
    *
-   * <p>Only the first attempt may read from the local replica, and its only accepted result is a
-   * commit. Any other result may come from outdated or damaged rows, so the transaction is repeated
-   * with linearizable reads. Validation alone would not be enough: it compares revisions and not
-   * values, and a transaction may be rejected for its size before it is validated.
+   * <p>Only the first attempt may read rows without a quorum, for example from the local replica.
+   * The result of such an attempt is accepted only if it is a successful commit. Any other result,
+   * such as an exception from the handler, may have been caused by outdated or corrupt rows, so the
+   * transaction is repeated with linearizable reads. The leader's validation of the reads would not
+   * be sufficient: it compares revisions rather than values, and a transaction can be rejected as
+   * too large before it is validated.
    */
   private final class Attempts {
     final List<? extends Step> steps;
@@ -234,7 +279,11 @@ public final class ViewWriter {
           .orElseGet(() -> commit(buffer));
     }
 
-    /** The handlers run again only when all pages are there, however many those are. */
+    /**
+     * Loads the rows that the steps are missing, and then runs the handler again. If the rows that
+     * the next step needs span several pages, all of these pages are loaded before the handler
+     * runs.
+     */
     CompletionStage<Result> load(RowBuffer buffer, Misses needed, Misses expected) {
       return buffer
           .loaded
@@ -249,7 +298,11 @@ public final class ViewWriter {
               handlers);
     }
 
-    /** After a failure, it only checks the reads: another instance may have changed the rows. */
+    /**
+     * Sends the transaction to the event store. If the handler has failed, the transaction contains
+     * no changes and only validates the handler's reads. Another instance may have changed those
+     * rows, in which case the step is retried instead of being reported as failed.
+     */
     CompletionStage<Result> commit(RowBuffer buffer) {
       if (buffer.failure().isPresent() && buffer.source.mayBeOutdated()) {
         return next();
@@ -280,12 +333,18 @@ public final class ViewWriter {
             : CompletableFuture.failedStage(rowOfNewerRelease());
       }
       window = buffer.isFull() ? buffer.done() : Math.min(MAX_STEPS, window + window / 8 + 1);
-      // Instances that compete for a row would conflict more often if they read from followers.
+      // After a retry, use linearizable reads for the next transaction, because instances that
+      // compete for a row would conflict more often if they read from followers.
       lastCommit = attempts == 1 ? ifCommitted.offsets().stream().findFirst() : Optional.empty();
       return CompletableFuture.completedStage(ifCommitted);
     }
 
-    /** A slow handler needs a longer one, and has also waited longer. */
+    /**
+     * Returns the reservation to send with the commit. A reservation blocks competing commits for a
+     * limited time, and a duration of 0 requests no reservation. The duration grows with the time
+     * that the transaction has already spent, because a slow handler both needs a longer
+     * reservation and has spent more time.
+     */
     Reservation reservation() {
       var waited = clock.read().millis() - waitingSince;
       var duration = Math.min(MAX_RESERVATION_MILLIS, Math.max(MIN_RESERVATION_MILLIS, waited));
@@ -297,7 +356,11 @@ public final class ViewWriter {
     }
   }
 
-  /** Learns from a newer stored state which indexes are in use. */
+  /**
+   * Updates the writer's record of which indexes are in use, from a newly read state of the view.
+   * An exception from the function of an index that is in use fails the envelope; see {@link
+   * IndexFailures}.
+   */
   public void observe(ViewState view) {
     codec.indexFailures.update(codec.indexIds, view.indexes().usable());
   }
@@ -312,7 +375,9 @@ public final class ViewWriter {
   }
 
   /**
-   * Whether this run's indexes need {@link #backfillSome}. It does not remove those of other runs.
+   * Returns true if {@link #backfillSome} has work to do for the indexes that this run declares. If
+   * all of these indexes are complete and another run has declared a different set, the result is
+   * false, so that this run does not remove the other run's indexes.
    */
   public boolean needsBackfill(ViewState view) {
     return !view.indexes().complete().containsAll(codec.indexIds)
@@ -321,8 +386,12 @@ public final class ViewWriter {
   }
 
   /**
-   * Gives the next rows the entries of this run's indexes, beside the transactions. The result is
-   * false when that has ended, or another run does it.
+   * Performs one step of the backfill: computes and stores the index entries for the next page of
+   * existing rows. This method may run concurrently with the writer's transactions. If another run
+   * has declared different indexes, this method only declares this run's indexes again.
+   *
+   * @return a stage with true if the caller should call this method again, or false if the backfill
+   *     has finished or another run has changed the state of the indexes
    */
   public CompletionStage<Boolean> backfillSome() {
     var stored = run.stored();

@@ -1,6 +1,6 @@
 /**
- * Reads and changes the offsets and views of projections from any node: transactions, index keys
- * and queries. It does not depend on Pekko Projection, so that a node which only reads views needs
- * no further library.
+ * The client side of projections and views: the classes that read and change offsets and rows from
+ * any node, including transactions, index keys and queries. This package does not depend on Pekko
+ * Projection, so a node that only reads views does not need that library.
  */
 package io.pekkoraft.internal.projection.view;
