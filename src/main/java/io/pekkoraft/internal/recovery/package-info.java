@@ -1,4 +1,6 @@
 /**
- * Disaster recovery: backups, the continuous archive, restores, the standby cluster and the export.
+ * Disaster recovery for the event store. The subpackages implement full backups, the continuous
+ * archive for point-in-time recovery, restores, the standby (a copy of the data that follows the
+ * archive and can be promoted to a new cluster), and the export of stored data as JSON Lines.
  */
 package io.pekkoraft.internal.recovery;

@@ -21,34 +21,44 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
 /**
- * Reads and writes the objects of an archive, in a directory or in S3.
+ * Reads and writes the objects of an archive, which is the continuous backup for point-in-time
+ * recovery. The archive is stored in a directory or in S3, and consists mainly of base backups
+ * (full backups) and segments (the writes of a few seconds each). These objects are grouped into
+ * archive generations, each of which is written by a single node:
  *
  * <pre>
- *   claims/G                    the marker of {@link ArchiveGeneration} G; it contains the random ID
+ *   claims/G                    the marker of {@link ArchiveGeneration} G, which contains its random ID
  *   generation-G/ID/segment-N   length of the catalog (4 bytes), {@link ArchiveCatalog}, {@link ArchiveSegment}
- *   generation-G/ID/base-N/     an ordinary backup
- *   generation-G/ID/machines-N/ a backup of only the machine groups; see {@link ArchivedMachines}
- *   drills/N                    the result of a restore drill; see {@link DrillReport}
+ *   generation-G/ID/base-N/     a base backup, in the format of an ordinary backup
+ *   generation-G/ID/machines-N/ snapshots of the application's state machines; see {@link ArchivedMachines}
+ *   drills/N                    the result of a test restore; see {@link DrillReport}
  * </pre>
  *
- * <p>S3-compatible servers differ in how they overwrite objects, and their listings can be late or
- * incomplete. So no object is ever replaced, and all are numbered, so that a reader finds them
- * without a listing.
+ * <p>S3-compatible servers differ in how they overwrite objects, and their listings can be outdated
+ * or incomplete. These objects are therefore never replaced, and they are numbered consecutively so
+ * that a reader can find them without a listing.
  *
- * <p>The catalog is JSON, and the segment CBOR. Both are compressed with gzip, which also gives
- * each a checksum. The methods block, and throw a {@link BackupException}.
+ * <p>The catalog is encoded as JSON and the segment as CBOR. Both are compressed with gzip, which
+ * also provides a checksum for each. The methods block, and throw a {@link BackupException} on
+ * failure.
  */
 public record Archive(ObjectStore store) implements AutoCloseable {
   static final String MARKERS = "claims/";
 
   private static final int MAX_CATALOG_BYTES = 64 << 20;
 
-  /** See {@link ObjectStore#at}. */
+  /**
+   * Opens the archive at a location, which is a directory or an S3 address. See {@link
+   * ObjectStore#at}.
+   */
   public static Archive at(String location) {
     return new Archive(ObjectStore.at(location));
   }
 
-  /** Tells an archive from a single backup, for the commands that accept both. */
+  /**
+   * Returns true if the location should be treated as an archive rather than as a single backup,
+   * for commands that accept both. An S3 location always counts as an archive.
+   */
   public static boolean isAt(String location) {
     try (var store = ObjectStore.at(location)) {
       return !(store instanceof DirectoryStore directory)
@@ -56,7 +66,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  /** Finds the newest segment, and returns a planner for its catalog. */
+  /**
+   * Finds the newest segment, and returns a planner for restores that is based on that segment's
+   * catalog.
+   */
   public RestorePlanner planner() {
     return new RestorePlanner(this, NewestSegment.search(this));
   }
@@ -81,9 +94,12 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     return store.size(object).isPresent();
   }
 
-  // Generations.
+  // Archive generations.
 
-  /** Creates the marker of a generation. Returns false if another archiver was first. */
+  /**
+   * Starts an archive generation by creating its marker object. Returns false if another archiver
+   * has already created the marker with that number.
+   */
   boolean begin(ArchiveGeneration generation) {
     return store.create(MARKERS + generation.number(), generation.archiverId().getBytes(UTF_8));
   }
@@ -92,7 +108,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     return has(MARKERS + number);
   }
 
-  /** Reads a marker; empty if it is missing or damaged. */
+  /**
+   * Reads the marker object of the archive generation with the given number. Returns empty if the
+   * marker is missing or corrupt.
+   */
   Optional<ArchiveGeneration> generation(int number) {
     return store
         .get(MARKERS + number)
@@ -101,14 +120,18 @@ public record Archive(ObjectStore store) implements AutoCloseable {
         .map(archiverId -> new ArchiveGeneration(number, archiverId));
   }
 
-  /** Whether the marker is still there. It is not if the location was emptied or unmounted. */
+  /**
+   * Returns true if the marker object of the archive generation still exists and contains the
+   * generation's ID. The marker is missing if the location was emptied or unmounted.
+   */
   boolean has(ArchiveGeneration generation) {
     return generation(generation.number()).equals(Optional.of(generation));
   }
 
   /**
-   * Whether no later generation has begun. If so, the next archiver will find all segments that
-   * were uploaded before this call, because it searches after it has created its marker.
+   * Returns true if the archive generation's marker still exists and no later generation has
+   * started. In that case, the next archiver will find all segments that were uploaded before this
+   * call, because it searches for segments only after it has created its own marker.
    */
   boolean isNewest(ArchiveGeneration generation) {
     return has(generation) && !hasBegun(generation.number() + 1);
@@ -117,9 +140,9 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   // Segments.
 
   /**
-   * The content of a segment's object.
+   * The decoded content of a segment object.
    *
-   * @param size of the compressed segment in bytes, without the catalog
+   * @param size the compressed size of the segment in bytes, excluding the catalog
    */
   record StoredSegment(ArchiveCatalog catalog, ArchiveSegment segment, int size) {}
 
@@ -127,7 +150,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     return Gzip.compress(RaftCbor.write(segment));
   }
 
-  /** Uploads a {@link #compress compressed} segment, under the name that its catalog gives it. */
+  /**
+   * Uploads a {@link #compress compressed} segment together with its catalog as one object. The
+   * catalog determines the name of the object.
+   */
   void put(ArchiveCatalog catalog, byte[] segment) {
     var head = Gzip.compress(RecordJson.write(catalog));
     var length = ByteBuffer.allocate(Integer.BYTES).putInt(head.length).array();
@@ -163,7 +189,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     return new StoredSegment(catalog, segment, content.length);
   }
 
-  /** Empty unless the object has fewer bytes than the limit. */
+  /**
+   * Returns the content of an object if the object is smaller than {@code limit} bytes, or empty
+   * otherwise.
+   */
   Optional<byte[]> contentBelow(int limit, String object) {
     return Optional.of(read(object, in -> in.readNBytes(limit))).filter(it -> it.length < limit);
   }
@@ -196,7 +225,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  /** A newer format is refused, whether or not it still looks like a catalog. */
+  /**
+   * Parses a catalog. A catalog with an unsupported format version is rejected as such, even if its
+   * JSON no longer matches {@link ArchiveCatalog}, so that it is not mistaken for a corrupt object.
+   */
   private static ArchiveCatalog parse(byte[] json) {
     try {
       var catalog = RecordJson.read(json, ArchiveCatalog.class);
@@ -215,7 +247,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  /** Opens a base backup, which checks that none of its files is missing or emptied. */
+  /**
+   * Opens a base backup. Opening the backup checks that none of its files is missing or has been
+   * truncated to zero length.
+   */
   BackupDirectory base(BaseBackup base) {
     return new BackupDirectory(store, base.folder());
   }
@@ -225,8 +260,9 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   /**
-   * Runs a read, and returns its error if an object is missing or damaged. Other errors, such as a
-   * timeout, say nothing about the object, and are thrown.
+   * Runs a read, and returns the resulting exception if an object is missing or corrupt, or empty
+   * if the read succeeds. Other errors, such as a timeout, reveal nothing about the state of the
+   * object and are rethrown.
    */
   static Optional<BackupException> damageOf(Runnable read) {
     try {
@@ -240,7 +276,10 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  /** Empty if the segment is missing or damaged. */
+  /**
+   * Reads the catalog of a segment. Returns empty if the segment object is missing or its catalog
+   * is corrupt.
+   */
   Optional<ArchiveCatalog> catalogIfIntact(String object) {
     var found = new ArrayList<ArchiveCatalog>();
     damageOf(() -> found.add(catalog(object)));

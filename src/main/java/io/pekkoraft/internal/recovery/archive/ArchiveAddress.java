@@ -5,21 +5,26 @@ import io.pekkoraft.admin.backup.BackupException;
 import java.util.Optional;
 
 /**
- * Where the command line finds the archive of a running cluster.
+ * The location and identity of a running cluster's archive (its continuous backup). A node sends
+ * this record to the command-line tool, which then reads the archive directly.
  *
- * @param location an absolute path on the node, or an address in S3
- * @param clusterId tells this cluster's archive from another at the same path on another machine;
- *     empty if the node has not read its archive yet, or if the cluster may not write to it
+ * @param location an absolute path on the node, or an S3 address
+ * @param clusterId the ID that distinguishes this cluster's archive from another archive, for
+ *     example at the same path on a different machine. Empty if the node has not read its archive
+ *     yet, or if the cluster is not allowed to write to the archive
  */
 public record ArchiveAddress(
     String location, @JsonFormat(shape = JsonFormat.Shape.STRING) Optional<Long> clusterId) {
   /**
-   * Finds the newest segment of an archive, which may be a copy of the one at {@link #location}.
+   * Checks that {@code archive} belongs to the cluster, and returns a planner for restores from its
+   * newest segment. The archive may be a copy of the archive at {@link #location}.
    *
-   * <p>A node has no {@link #clusterId} if its location belongs to another cluster, as with a
-   * staging system that was given the location of production. So that case is rejected too.
+   * <p>The archive is also rejected if {@link #clusterId} is empty, because the node's location may
+   * then belong to another cluster. This happens, for example, if a staging system is configured
+   * with the location of the production system.
    *
-   * @throws BackupException if it has nothing to restore, or another cluster has written it
+   * @throws BackupException if the archive contains nothing to restore, or if it belongs or may
+   *     belong to another cluster
    */
   public RestorePlanner plannerOf(Archive archive) {
     var planner = archive.planner();

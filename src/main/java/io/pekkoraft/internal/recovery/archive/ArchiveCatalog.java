@@ -12,27 +12,32 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The table of contents of the whole archive, as of one segment: its generations, base backups,
- * gaps and trusted times.
+ * The table of contents of the whole archive (the continuous backup) as of one segment, which is an
+ * object with the writes of a few seconds. The catalog lists the {@linkplain ArchiveGeneration
+ * archive generations}, the base backups, the gaps (places where writes are missing), and the time
+ * ranges in which the cluster's clock was trusted.
  *
- * <p>A single catalog file would have to be overwritten in each round, possibly by two archivers at
- * once. So each segment begins with a catalog of its own, and the newest one counts. It stays small
- * because it does not list the segments. They are numbered through the whole archive, and their
- * names follow from that: if generation 3 starts at segment 101, then segment 142 is {@code
- * generation-3/ID/segment-42}.
+ * <p>A single catalog file would have to be overwritten after every upload, possibly by two
+ * archiving nodes at once. Instead, each segment starts with its own catalog, and the catalog of
+ * the newest segment is authoritative. The catalog stays small because it does not list the
+ * segments. Segments are numbered consecutively across the whole archive, and their object names
+ * are derived from their numbers. For example, if archive generation 3 starts at segment 101, then
+ * segment 142 is {@code generation-3/ID/segment-42}.
  *
  * @param format the format version that was active when the segment was written
- * @param overrides how often an operator has overridden the {@link OwnershipCheck}; see {@link
- *     SegmentId}
- * @param end the number of this segment, the offset up to which the writes are archived, and the
- *     last trusted time
- * @param positions for each group, the last batch that the archive has as a whole
- * @param bytes the compressed size of all segments so far, including expired ones
- * @param elapsedMillis the clock for retention and schedules: the sum of the {@link ElapsedTime} of
- *     all archivers. It stands still while no node runs
- * @param generations those that have segments and have not expired, the oldest first. Empty only
- *     before the first segment
- * @param times the times that a restore can rely on
+ * @param overrides the number of times that an operator has overridden the {@link OwnershipCheck};
+ *     see {@link SegmentId}
+ * @param end the number of this catalog's segment, the offset up to which writes are archived, and
+ *     the latest trusted time
+ * @param positions for each event group (a Raft group of the event store), the last batch of writes
+ *     that is completely archived
+ * @param bytes the total compressed size of all segments so far, including expired segments
+ * @param elapsedMillis the clock that is used for retention and schedules. It is the sum of the
+ *     {@link ElapsedTime} that all archivers have measured, and does not advance while no node is
+ *     running
+ * @param generations the archive generations that have segments and have not expired, oldest first.
+ *     The list is empty only before the first segment
+ * @param times the time ranges in which the timestamps of writes are reliable enough for a restore
  * @param inventory the base backups, the gaps, and the state of the background tasks
  */
 record ArchiveCatalog(
@@ -46,10 +51,16 @@ record ArchiveCatalog(
     @JsonProperty("timeline") TrustedTimes times,
     ArchiveInventory inventory) {
 
-  /** A generation has the segments from {@code firstSegment} until the next generation starts. */
+  /**
+   * The start of an archive generation. The generation contains the segments from number {@code
+   * firstSegment} up to the start of the next generation.
+   */
   record GenerationStart(@JsonProperty("claim") ArchiveGeneration generation, long firstSegment) {}
 
-  /** The catalog of a new archive. It is never stored; the first segment continues it. */
+  /**
+   * Returns the initial catalog of a new archive. This catalog is never stored; the catalog of the
+   * first segment is derived from it.
+   */
   static ArchiveCatalog empty(List<BatchPosition> positions) {
     return new ArchiveCatalog(
         0,
@@ -63,7 +74,10 @@ record ArchiveCatalog(
         ArchiveInventory.EMPTY);
   }
 
-  /** Group ids are random, and change with each restore or recovery. So they identify a cluster. */
+  /**
+   * Computes a cluster ID from the IDs of the event groups. Group IDs identify a cluster because
+   * they are random and change with every restore or recovery.
+   */
   static long clusterIdOf(List<BatchPosition> positions) {
     return positions.stream().mapToLong(BatchPosition::group).sum();
   }
@@ -72,7 +86,10 @@ record ArchiveCatalog(
     return clusterIdOf(positions);
   }
 
-  /** The groups of {@link #positions}. */
+  /**
+   * Returns the layout of the archived cluster's event groups, which has one group for each element
+   * of {@link #positions}.
+   */
   GroupLayout groups() {
     return new GroupLayout(positions.size());
   }
@@ -81,26 +98,29 @@ record ArchiveCatalog(
     return generations.get(0).firstSegment();
   }
 
-  /** Identifies the segment that has this catalog. */
+  /** Returns the ID of the segment that contains this catalog. */
   SegmentId segmentId() {
     var last = generationOf(end.segment());
     return new SegmentId(
         overrides, end.segment(), last.generation(), end.segment() - last.firstSegment() + 1);
   }
 
-  /** The generation of the segment that has this catalog. */
+  /** Returns the archive generation of the segment that contains this catalog. */
   ArchiveGeneration generation() {
     return generationOf(end.segment()).generation();
   }
 
-  /** Whether this catalog is older than a segment, in the order of {@link SegmentId}. */
+  /**
+   * Returns true if this catalog's segment is older than the given segment, in the order that
+   * {@link SegmentId} defines.
+   */
   boolean precedes(SegmentId segmentId) {
     return overrides != segmentId.overrides()
         ? overrides < segmentId.overrides()
         : end.segment() < segmentId.segment();
   }
 
-  /** The name of the object of a segment. */
+  /** Returns the object name of the segment with the given archive-wide number. */
   String objectOf(long segment) {
     var start = generationOf(segment);
     return start.generation().segment(segment - start.firstSegment() + 1);
@@ -124,7 +144,10 @@ record ArchiveCatalog(
         format, overrides, end, positions, bytes, elapsedMillis, generations, times, changed);
   }
 
-  /** Records that the writes after this segment are lost to the archive. */
+  /**
+   * Returns a copy of this catalog with a permanent gap after its segment. The gap records that the
+   * writes which follow the segment can no longer be archived.
+   */
   ArchiveCatalog withGap(String cause) {
     var reason =
         "The archive has a gap after "
@@ -138,8 +161,8 @@ record ArchiveCatalog(
   }
 
   /**
-   * Whether the next segment need not continue this one, because the archive is new or ends in a
-   * gap.
+   * Returns true if the next segment does not have to continue this catalog's segment, because the
+   * archive is new or ends with a permanent gap.
    */
   boolean startsNewChain() {
     return end.segment() == 0
@@ -147,11 +170,12 @@ record ArchiveCatalog(
   }
 
   /**
-   * Computes the catalog of the next segment, without what has expired.
+   * Computes the catalog of the next segment. Expired archive generations and their time ranges are
+   * omitted.
    *
-   * @param size the compressed size of the segment in bytes
-   * @param newTimes the trusted times, including those of the segment
-   * @param passedMillis the {@link ElapsedTime} since this catalog
+   * @param size the compressed size of the next segment in bytes
+   * @param newTimes the trusted time ranges, including the times of the next segment
+   * @param passedMillis the {@link ElapsedTime} since this catalog was created
    */
   ArchiveCatalog after(
       ArchiveGeneration generation,
@@ -181,7 +205,10 @@ record ArchiveCatalog(
         inventory.afterSegment(newEnd, elapsed));
   }
 
-  /** The chain of each usable base backup, the oldest first. */
+  /**
+   * Returns the {@link BackupChain} (a base backup and the unbroken sequence of segments after it)
+   * of each usable base backup, oldest first.
+   */
   List<BackupChain> chains() {
     return inventory.bases().stream()
         .flatMap(base -> inventory.chainOf(base, end).stream())
@@ -189,8 +216,9 @@ record ArchiveCatalog(
   }
 
   /**
-   * Where the next chain starts, or this one ends if that is earlier. Chains overlap, so a
-   * verification reads each only up to here.
+   * Returns the position at which the chain after {@code chain} starts, or the end of {@code chain}
+   * if that is earlier or no other chain follows. Chains overlap, so a verification reads each
+   * chain only up to this position to avoid reading segments repeatedly.
    */
   ArchivePosition startOfNextChain(BackupChain chain) {
     return chains().stream()
@@ -203,13 +231,17 @@ record ArchiveCatalog(
   }
 
   /**
-   * The newest chain that leads to the end of the archive; empty until a base backup follows a gap.
+   * Returns the newest chain that reaches the end of the archive. The result is empty if there is
+   * no such chain, for example after a gap until the next base backup is complete.
    */
   Optional<BackupChain> currentChain() {
     return chains().stream().filter(it -> it.last().equals(end)).reduce((older, newer) -> newer);
   }
 
-  /** The restorable ranges, in ascending order: the times that are trusted and lie in a chain. */
+  /**
+   * Returns the time ranges that can be restored, in ascending order. A time can be restored if the
+   * cluster's clock was trusted at that time and a {@link BackupChain} covers it.
+   */
   List<RestorableRange> ranges() {
     var chains = chains();
     var parts =
@@ -229,7 +261,7 @@ record ArchiveCatalog(
     return List.copyOf(ranges);
   }
 
-  /** The newest restorable time. */
+  /** Returns the latest time that can be restored, or empty if no time can be restored. */
   Optional<Instant> newest() {
     return ranges().stream().map(RestorableRange::last).reduce((older, newer) -> newer);
   }

@@ -6,13 +6,17 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The state of all event groups at one position of the archive. Two restores that have reached
- * equal cuts have equal data, whichever base backups they began with.
+ * Identifies the state of all event groups (the Raft groups of the event store) at one position of
+ * the archive (the continuous backup). A restore or a standby uses cuts to describe both its target
+ * and how far it has come. Two restores that have reached equal cuts have equal data, even if they
+ * started from different base backups.
  *
- * @param generation the one that has the segment of {@code end}. The number alone would not
- *     identify it, because a deposed archiver may have written a segment with the same number
+ * @param end the position in the archive: a segment, an offset and a time
+ * @param generation the archive generation that contains the segment of {@code end}. The segment
+ *     number alone is ambiguous, because a deposed archiver may have written a different segment
+ *     with the same number
  * @param format the format version of the data
- * @param positions for each group, the last batch that the cut has as a whole
+ * @param positions for each group, the last batch of writes that the cut includes completely
  */
 public record ArchiveCut(
     ArchivePosition end, ArchiveGeneration generation, int format, List<BatchPosition> positions) {
@@ -38,22 +42,28 @@ public record ArchiveCut(
     return end.segment();
   }
 
-  /** The number of event groups of the archived cluster. */
+  /** Returns the number of event groups of the archived cluster. */
   public int groups() {
     return positions.size();
   }
 
-  /** Whether both lie at the same position of the same segment. */
+  /**
+   * Returns true if both cuts are at the same position of the same segment. The batch positions and
+   * format versions are not compared.
+   */
   public boolean endsLike(ArchiveCut other) {
     return end.equals(other.end) && generation.equals(other.generation);
   }
 
-  /** Whether this cut has all writes of another cut of the same archive. */
+  /**
+   * Returns true if this cut includes all writes of {@code other}, which must be a cut of the same
+   * archive.
+   */
   public boolean includes(ArchiveCut other) {
     return offset() >= other.offset() && laterOf(positions, other.positions).equals(positions);
   }
 
-  /** The earliest cut that includes both. */
+  /** Returns the earliest cut that includes both this cut and {@code other}. */
   public ArchiveCut with(ArchiveCut other) {
     return (other.offset() > offset() ? other : this).with(laterOf(positions, other.positions));
   }

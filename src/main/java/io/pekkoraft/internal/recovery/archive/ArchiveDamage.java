@@ -1,16 +1,21 @@
 package io.pekkoraft.internal.recovery.archive;
 
 /**
- * Reports an object that an operator's read, such as {@code ctl archive --verify}, has found
- * damaged or missing. The archiver reads it again before it changes the catalog, because the fault
- * may be that of the reading node.
+ * A report that an operator's command, such as {@code ctl archive --verify}, has found a corrupt or
+ * missing object in the archive (the continuous backup). The report is passed to the {@link
+ * Archiver}. The archiving node reads the object again before it records the damage in the catalog,
+ * because the fault may be on the machine that ran the command.
  *
- * @param isBase whether the object belongs to a base backup, or is a segment
- * @param segment the number of the segment, or the {@link BaseBackup#startSegment} of the backup
+ * @param isBase true if the object belongs to a base backup, or false if it is a segment
+ * @param segment the number of the segment, or the {@link BaseBackup#startSegment} that identifies
+ *     the base backup
  * @param reason the message for the operator
  */
 public record ArchiveDamage(boolean isBase, long segment, String reason) {
-  /** Whether the object is part of a chain. */
+  /**
+   * Returns true if the reported object is the base backup of {@code chain} or one of the chain's
+   * segments.
+   */
   boolean affects(BackupChain chain) {
     var start = chain.base().startSegment();
     return isBase ? segment == start : start <= segment && segment <= chain.last().segment();

@@ -15,18 +15,21 @@ import java.util.concurrent.CancellationException;
 import java.util.function.LongPredicate;
 
 /**
- * Enforces {@code archive.retention}: deletes the generations that no restore within that time
- * needs.
+ * The background task that enforces {@code archive.retention} for the archive (the continuous
+ * backup). It deletes the {@linkplain ArchiveGeneration archive generations} that are not needed
+ * for a restore to any time within the retention period.
  *
- * <p>Deleting each object by its age would be wrong, because a restore needs the base backup before
- * its time, and all segments since. So older data expires only when a later base backup is as old
- * as the retention, has not failed its drill, and is still intact. Example: with a retention of 7
- * days and base backups on days 0 and 7, the first backup and the segments of the first week expire
- * on day 14.
+ * <p>Deleting each object by its age would be wrong, because a restore needs the last base backup
+ * before the target time and all segments (the subsequent writes) from that backup on. Older data
+ * therefore expires only when a later base backup is as old as the retention period, has not failed
+ * a restore drill (a test restore), and is still intact. For example, with a retention of 7 days
+ * and base backups on days 0 and 7, the first backup and the segments of the first week expire on
+ * day 14.
  *
- * <p>Expired generations first leave the catalog. They are deleted after a grace time of up to an
- * hour, in which a running restore can end. Ages are measured in {@link ElapsedTime}, so a wall
- * clock that jumps ahead deletes nothing. Not thread-safe.
+ * <p>Expired generations are first removed from the {@link ArchiveCatalog}. Their objects are
+ * deleted after a grace period of up to an hour, which allows a running restore to finish. Ages are
+ * measured in {@link ElapsedTime}, so a wall clock that jumps ahead does not cause any deletion.
+ * This class is not thread-safe.
  */
 final class ArchiveExpiry implements BackgroundTasks.Task {
   private static final Duration MAX_GRACE = Duration.ofHours(1);
@@ -54,7 +57,10 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
     return Collections.min(List.of(MAX_GRACE, settings.baseInterval().dividedBy(4)));
   }
 
-  /** How late the next expiry is by the wall clock, for a warning; zero up to an hour. */
+  /**
+   * Returns how long the next expiry is overdue according to the wall clock, for a warning in the
+   * status. Returns zero if the expiry is not overdue by more than an hour.
+   */
   static Duration delay(ArchiveCatalog catalog, ArchiveSettings settings, Instant now) {
     return catalog.inventory().bases().stream()
         .skip(1)
@@ -76,8 +82,9 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
   }
 
   /**
-   * The newest base backup that has been restorable for the whole retention, if anything precedes
-   * it.
+   * Returns the oldest base backup that must be kept, which is the newest backup that has been
+   * restorable for the whole retention period and has not failed its restore drill. Returns empty
+   * if there is no such backup, or if nothing older is left to expire.
    */
   private Optional<BaseBackup> oldestNeeded(ArchiveCatalog catalog) {
     return catalog.chains().stream()
@@ -92,7 +99,10 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
                     || it.generation().number() > catalog.inventory().expired().below());
   }
 
-  /** Reads a base backup. If it is still intact, all that precedes it leaves the catalog. */
+  /**
+   * The first phase of an expiry. This job verifies the oldest base backup that must be kept and,
+   * if that backup is intact, removes all older data from the catalog.
+   */
   private final class Withdrawal implements BackgroundJob {
     private final ArchiveGeneration own;
     private final BaseBackup base;
@@ -108,7 +118,8 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
     public Next step() {
       var next = reading.step();
       if (reading.isIntact()) {
-        // The grace time begins now, because the reading may have taken hours.
+        // Start the grace period at the current time, because the verification may have taken
+        // hours.
         var nowMillis = archiver.requireWriting(own).elapsedMillis();
         archiver.update(own, inventory -> inventory.expiredBefore(base, nowMillis));
       }
@@ -122,18 +133,25 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
   }
 
   /**
-   * Deletes the generations whose grace time has ended, a segment or a backup in each step. Within
-   * each, it goes from the last to the first, so that the rest can be found after an interruption.
-   * The markers stay, because the search for the newest generation counts them from 1.
+   * The second phase of an expiry. This job deletes the archive generations whose grace period has
+   * elapsed, one segment or one backup per step.
+   *
+   * <p>Within a generation, objects are deleted from the highest number to the lowest, so that the
+   * remaining objects can still be found by number after an interruption. The generations' marker
+   * objects are kept, because the search for the newest generation relies on markers that are
+   * numbered consecutively from 1.
    */
   private final class Deletion implements BackgroundJob {
     private final ArchiveGeneration own;
     private final int below;
 
-    /** The next generation to look at. */
+    /** The number of the next archive generation to delete. */
     private int number;
 
-    /** What remains to be done for the one before it. */
+    /**
+     * The remaining deletions for the archive generation that is currently being deleted, which is
+     * generation {@code number - 1}.
+     */
     private final Deque<Runnable> actions = new ArrayDeque<>();
 
     Deletion(ArchiveCatalog catalog) {
@@ -153,7 +171,7 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
       archiver.requireWriting(own);
       if (!actions.isEmpty()) {
         actions.poll().run();
-      } else if (!archive.has(own)) { // Without the mount, the objects only seem to be deleted.
+      } else if (!archive.has(own)) { // Without the mount, deletions only appear to succeed.
         throw new CancellationException("The archive has vanished.");
       } else if (number < below) {
         var folder = ArchiveGeneration.folderOf(number);

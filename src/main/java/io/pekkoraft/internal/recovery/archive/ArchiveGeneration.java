@@ -3,20 +3,24 @@ package io.pekkoraft.internal.recovery.archive;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 /**
- * A period in which one node writes the archive, with a folder of its own. It does for the archive
- * what a term does for Raft: it shuts out a deposed archiver that still runs.
+ * A period in which a single node, the archiver, writes to the archive (the continuous backup).
+ * Each archive generation has its own folder. A generation serves the same purpose as a term in
+ * Raft: it fences off a deposed archiver that is still running.
  *
- * <p>An object store has no locks. So a node begins generation 8 by creating the marker {@code
- * claims/8}, which only one node can do, and then searches for the newest segment. The archiver of
- * generation 7 looks for that marker after each upload. If it is absent, the new archiver will find
- * the upload. If it exists, the old archiver stops, and does not report the upload as restorable.
+ * <p>An object store has no locks. A node therefore starts generation 8, for example, by creating
+ * the marker object {@code claims/8}, which only one node can do. The node then searches for the
+ * newest segment (uploaded object with writes). The archiver of generation 7 checks for that marker
+ * after each upload. If the marker is absent, the next archiver is certain to find the upload. If
+ * the marker exists, the old archiver stops and does not report the upload as restorable.
  *
- * <p>An archiver also begins a new generation each day, and for a base backup, because {@link
- * ArchiveExpiry} deletes only whole generations.
+ * <p>An archiver also starts a new generation once a day, and usually before a base backup, because
+ * {@link ArchiveExpiry} deletes only whole generations.
  *
- * @param number counts the generations of a location from 1, without gaps
- * @param archiverId random, and new for each generation. It is part of each object's name, so two
- *     archivers never write the same object, even if a server lets both create the marker
+ * @param number the number of the generation. The generations at an archive location are numbered
+ *     consecutively from 1
+ * @param archiverId a random ID that is new for each generation. The ID is part of the name of
+ *     every object in the generation's folder, so two archivers never write the same object, even
+ *     if a server lets both of them create the marker
  */
 record ArchiveGeneration(
     @JsonProperty("generation") int number, @JsonProperty("writer") String archiverId) {
@@ -28,17 +32,29 @@ record ArchiveGeneration(
     return folderOf(number) + archiverId + "/";
   }
 
-  /** The name of a segment's object. The ordinal counts from 1 in each generation. */
+  /**
+   * Returns the object name of a segment.
+   *
+   * @param ordinal the number of the segment within this archive generation, starting at 1
+   */
   String segment(long ordinal) {
     return folder() + "segment-" + ordinal;
   }
 
-  /** The folder of a set of machine snapshots. The number counts from 1 in each generation. */
+  /**
+   * Returns the folder of a set of state machine snapshots; see {@link ArchivedMachines}.
+   *
+   * @param number the number of the set within this archive generation, starting at 1
+   */
   String machines(long number) {
     return folder() + "machines-" + number + "/";
   }
 
-  /** The folder of a base backup. The attempt counts from 1 in each generation. */
+  /**
+   * Returns the folder of a base backup.
+   *
+   * @param attempt the number of the backup attempt within this archive generation, starting at 1
+   */
   String base(long attempt) {
     return folder() + "base-" + attempt + "/";
   }

@@ -11,24 +11,28 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Turns what the {@link Archiver} of a node knows into the {@link ArchiveStatus} that operators see
- * in {@code ctl status}, the console and the metrics.
+ * Builds the {@link ArchiveStatus} that operators see in {@code ctl status}, the console and the
+ * metrics, from the state of a node's {@link Archiver}. The status shows how up to date the archive
+ * (the continuous backup) is, and includes warnings, for example about damaged objects or an
+ * overdue expiry.
  */
 final class ArchiveHealth {
   private ArchiveHealth() {}
 
   /**
-   * The clocks of the node.
+   * The current readings of the node's clocks.
    *
-   * @param now the cluster time without its jumps
-   * @param uptime the time since the node has started
+   * @param now the cluster time (the wall-clock time that a majority of the nodes confirms), with
+   *     clock jumps removed
+   * @param uptime the time since the node started
    */
   record Times(Instant now, Duration uptime) {}
 
   /**
-   * Does not block.
+   * Returns the current status of the archive as this node sees it. This method does not block.
    *
-   * @param problem why the last round or background task has failed
+   * @param problem the reason why the last round of the archiver or the last background task
+   *     failed, or empty if there was no failure
    */
   static ArchiveStatus of(
       String location,
@@ -39,7 +43,8 @@ final class ArchiveHealth {
     var status = archiver.status();
     var catalog = status.confirmed();
     var newest = catalog.flatMap(ArchiveCatalog::newest);
-    // The second measure uses the monotonic clock, so a wrong wall clock can't hide an outage.
+    // Use the larger of two measures of the age. The time since the last progress comes from the
+    // monotonic clock, so a wrong wall clock cannot hide an outage.
     var age =
         newest
             .map(

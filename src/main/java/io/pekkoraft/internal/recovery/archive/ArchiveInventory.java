@@ -9,18 +9,20 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The part of the {@link ArchiveCatalog} that says which base backups exist, and what is lost or
- * expired. The {@link BackgroundTasks} keep their state here, so that the next archiver can
- * continue their work.
+ * The part of the {@link ArchiveCatalog} (the archive's table of contents) that records which base
+ * backups exist and which data has been lost or has expired. The {@link BackgroundTasks} also keep
+ * their state here, so that another node can continue their work when it becomes the archiver.
  *
- * @param bases the base backups that have not expired, the oldest first
- * @param gaps the places at which the sequence of segments is broken, in any order
- * @param expired how far the {@link ArchiveExpiry} has come
- * @param lastLoss the newest gap or damage. It causes a warning and a new base backup
- * @param lastDrill the result of the last restore drill; see {@link DrillReport}
- * @param scrub how far the {@link ArchiveScrub} has come; empty before its first pass
- * @param baseRequestedIn the generation in which an operator last asked for a base backup, or 0.
- *     Only a backup in a later generation is sure to have begun after the request
+ * @param bases the base backups that have not expired, oldest first
+ * @param gaps the places at which the sequence of segments is broken, in no particular order
+ * @param expired the progress of the {@link ArchiveExpiry}
+ * @param lastLoss the most recent gap or damage, which causes a warning and a new base backup
+ * @param lastDrill the result of the last restore drill (test restore); see {@link DrillReport}
+ * @param scrub the progress of the {@link ArchiveScrub}, which periodically verifies the archive.
+ *     Empty before the first scrub pass
+ * @param baseRequestedIn the number of the {@link ArchiveGeneration} in which a base backup was
+ *     last requested, by an operator or because a restore drill failed, or 0 if there was no
+ *     request. Only a backup in a later generation is certain to have started after the request
  */
 record ArchiveInventory(
     List<BaseBackup> bases,
@@ -41,41 +43,50 @@ record ArchiveInventory(
           0);
 
   /**
-   * A place at which writes are missing. It ends the chains of all earlier base backups.
+   * A place in the sequence of segments at which writes are missing. A restore cannot cross a gap,
+   * so the {@link BackupChain} of an earlier base backup does not extend beyond it.
    *
    * @param before the end of the last segment before the gap
-   * @param isMissingSegment whether the next segment can't be read, so that the gap closes if an
-   *     operator puts it back. Otherwise the gap is permanent
+   * @param isMissingSegment true if the gap exists because the next segment cannot be read. Such a
+   *     gap is removed if an operator puts the segment back. If false, the gap is permanent
    */
   record Gap(ArchivePosition before, boolean isMissingSegment) {
     static Gap permanentAfter(ArchivePosition before) {
       return new Gap(before, /* isMissingSegment= */ false);
     }
 
-    /** The first segment that the earlier chains can't use. */
+    /**
+     * Returns the number of the first segment that a restore from an earlier base backup cannot
+     * use.
+     */
     long segment() {
       return before.segment() + 1;
     }
   }
 
   /**
-   * The generations that have expired. Always {@code deletedBelow <= below}; those in between are
-   * in their grace time.
+   * Records which archive generations have expired. The invariant is {@code deletedBelow <= below}.
+   * The generations between the two numbers are in their grace period: they have been removed from
+   * the catalog, but their objects may still exist.
    *
-   * @param below the generations below this number have left the catalog
-   * @param deletedBelow those below this number are also deleted
-   * @param elapsedMillis {@link ArchiveCatalog#elapsedMillis} when {@code below} was last raised
+   * @param below the generations with a lower number have been removed from the catalog
+   * @param deletedBelow the generations with a lower number have also been deleted from the archive
+   * @param elapsedMillis the value of {@link ArchiveCatalog#elapsedMillis} when {@code below} was
+   *     last raised
    */
   record Expired(int below, int deletedBelow, long elapsedMillis) {}
 
   /**
-   * A message for the operator, and {@link ArchiveCatalog#elapsedMillis} when the loss was found.
+   * Describes a gap or a damaged object that was found in the archive.
+   *
+   * @param reason the message for the operator
+   * @param elapsedMillis the value of {@link ArchiveCatalog#elapsedMillis} when the loss was found
    */
   record Loss(String reason, long elapsedMillis) {}
 
   /**
-   * The chain from a base backup to the next gap, or else to {@code end}; empty if it restores
-   * nothing.
+   * Returns the chain from a base backup to the next gap, or to {@code end} if no gap follows.
+   * Returns empty if nothing can be restored from the backup.
    */
   Optional<BackupChain> chainOf(BaseBackup base, ArchivePosition end) {
     var last = gapAfter(base).map(Gap::before).orElse(end);
@@ -94,7 +105,10 @@ record ArchiveInventory(
     return withBases(bases.stream().map(it -> it.afterSegment(end, elapsedMillis)).toList());
   }
 
-  /** Adds a base backup, unless an earlier attempt has added it. */
+  /**
+   * Returns an inventory that includes the given base backup. If the backup is already listed, the
+   * inventory is returned unchanged.
+   */
   ArchiveInventory with(BaseBackup added) {
     return has(added) ? this : withBases(Stream.concat(bases.stream(), Stream.of(added)).toList());
   }
@@ -104,9 +118,10 @@ record ArchiveInventory(
   }
 
   /**
-   * Records a restore drill.
+   * Returns an inventory that records the result of a restore drill (a test restore).
    *
-   * @param folder of the base backup that the drill has restored; empty if it has found none
+   * @param folder the folder of the base backup that the drill restored, or empty if the drill
+   *     found no base backup
    */
   ArchiveInventory withDrill(Optional<String> folder, RestoreDrill result) {
     var outcome =
@@ -123,7 +138,10 @@ record ArchiveInventory(
     return withBases(basesWith(base, it -> it.withMissing(isMissing)));
   }
 
-  /** Marks a base backup as damaged. Its files stay until its generation expires. */
+  /**
+   * Returns an inventory in which the base backup is marked as damaged. The backup's files are kept
+   * until its archive generation expires.
+   */
   ArchiveInventory withDamaged(BaseBackup base) {
     return withBases(basesWith(base, BaseBackup::asDamaged));
   }
@@ -143,7 +161,10 @@ record ArchiveInventory(
     return new ArchiveInventory(bases, gaps, expired, lastLoss, lastDrill, scrub, generation);
   }
 
-  /** Whether a base backup in this generation fulfills the last request of an operator. */
+  /**
+   * Returns true if a base backup in the given archive generation satisfies the most recent request
+   * for a base backup.
+   */
   boolean followsBaseRequest(ArchiveGeneration generation) {
     return generation.number() > baseRequestedIn;
   }
@@ -163,7 +184,10 @@ record ArchiveInventory(
         bases, gaps, expired, Optional.of(loss), lastDrill, scrub, baseRequestedIn);
   }
 
-  /** Removes all that precedes a base backup, and starts the grace time. */
+  /**
+   * Returns an inventory without the base backups and gaps that precede {@code oldest}, and starts
+   * the grace period for the archive generations before that backup.
+   */
   ArchiveInventory expiredBefore(BaseBackup oldest, long elapsedMillis) {
     return new ArchiveInventory(
         bases.stream().dropWhile(it -> !it.folder().equals(oldest.folder())).toList(),

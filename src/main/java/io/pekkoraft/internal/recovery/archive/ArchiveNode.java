@@ -42,28 +42,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the archive to a running node. It starts three jobs: the {@link Archiver}, the {@link
- * BackgroundTasks} and the {@link MachineSnapshotTask}. No write of the application ever waits for
- * them. It also serves the operator's commands, and uploads the last writes during a coordinated
- * shutdown. Thread-safe; no method blocks.
+ * Runs the archive (the continuous backup for point-in-time recovery) on one node. This class
+ * starts three background jobs:
+ *
+ * <ul>
+ *   <li>The {@link Archiver} uploads new writes as a segment in each of its periodic
+ *       <em>rounds</em>.
+ *   <li>The {@link BackgroundTasks} take base backups, verify the archive, and delete expired data.
+ *   <li>The {@link MachineSnapshotTask} uploads snapshots of the machine groups, which are the Raft
+ *       groups that run the application's own state machines.
+ * </ul>
+ *
+ * <p>Every node with an archive runs these jobs, but only the node that leads the first Raft group
+ * of the event store, called <em>the archiver</em>, uploads data. The application's writes never
+ * wait for the jobs.
+ *
+ * <p>This class also serves the operator's archive commands, and uploads the last writes during a
+ * coordinated shutdown. It is thread-safe, and its methods do not block.
  */
 public final class ArchiveNode {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
   private static final Duration FAILING_AFTER = Duration.ofSeconds(30);
 
-  /** Below the 10 s that Pekko gives the termination. A request to the location may hang. */
+  /**
+   * The maximum time for which the termination of the actor system waits for the archive's threads.
+   * A limit is needed because a request to the archive location may hang. The value is below the 10
+   * seconds that Pekko allows for the termination.
+   */
   private static final Duration TERMINATION_PATIENCE = Duration.ofSeconds(5);
 
   private static final int SEGMENT_BYTES = 8 << 20;
 
-  /** After repeated failures, the background tasks wait for at most this many intervals. */
+  /**
+   * The maximum backoff of the background tasks after repeated failures, as a multiple of {@code
+   * archive.interval}.
+   */
   private static final int MAX_BASE_BACKOFF = 64;
 
-  /** The same for the snapshots of the machine groups. */
+  /**
+   * The maximum backoff of the {@link MachineSnapshotTask} after repeated failures, as a multiple
+   * of {@code archive.interval}.
+   */
   private static final int MAX_MACHINE_BACKOFF = 8;
 
-  /** Below the request timeout of Pekko HTTP. */
+  /**
+   * The maximum time for which {@link #claim} retries. The value is below the default request
+   * timeout of Pekko HTTP, so that the operator receives the result.
+   */
   private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(15);
 
   private static final Duration CLAIM_INTERVAL = Duration.ofMillis(250);
@@ -86,7 +112,12 @@ public final class ArchiveNode {
   private final Runner snapshots;
   private final CountDownLatch terminated = new CountDownLatch(1);
 
-  /** When a job runs, and how other threads reach it. */
+  /**
+   * The handle of one of the archive's background jobs.
+   *
+   * @param schedule determines when the job runs next, and records its last failure
+   * @param mailbox runs the job, and executes requests from other threads between the job's steps
+   */
   private record Runner(RetrySchedule schedule, OffloadedJob mailbox) {
     void hurry() {
       mailbox.execute(schedule::hurry);
@@ -98,7 +129,8 @@ public final class ArchiveNode {
   }
 
   /**
-   * Gives the archive of a simulated node its location, its records on disk, and small segments.
+   * An actor system setup for a node in the simulator. It supplies the object store, replacements
+   * for the records that a real node keeps on its disk, and a small segment size.
    */
   static final class Simulated extends Setup {
     private final ObjectStore store;
@@ -121,11 +153,14 @@ public final class ArchiveNode {
   /**
    * The result of {@link #archiveAll}.
    *
-   * @param machines the folder of the newest set of snapshots; empty without machine groups
+   * @param catalog the catalog of a segment up to which the archive contains all of the requested
+   *     writes
+   * @param machines the folder of the newest set of machine group snapshots, or empty if there are
+   *     no machine groups
    */
   record Archived(ArchiveCatalog catalog, Optional<String> machines) {}
 
-  /** The rounds begin when the node is ready. */
+  /** Sets up the archive on this node. The background jobs start when {@code ready} completes. */
   public ArchiveNode(
       ActorSystem<?> system,
       ArchiveSettings settings,
@@ -193,8 +228,9 @@ public final class ArchiveNode {
     orderlyStop.joinShutdown(ready.toCompletableFuture());
     if (Placement.hasDataDir(system)) {
       var started = ready.toCompletableFuture();
-      // The first upload runs while the other nodes still form a quorum. The second has the writes
-      // since then, and is only possible if this node needs no other.
+      // Upload the last writes twice during a shutdown. The first upload runs while the nodes still
+      // form a quorum. The second upload covers the writes since the first, and is possible only if
+      // this node does not depend on any other node.
       BooleanSupplier hasStarted = () -> started.isDone() && !started.isCompletedExceptionally();
       uploadAtStop(ShutdownPhases.of(system).transferLeadership(), hasStarted);
       uploadAtStop(
@@ -204,8 +240,9 @@ public final class ArchiveNode {
   }
 
   /**
-   * Lets the termination wait for the archive's threads. Otherwise, a base backup could change
-   * files that the next start, or whoever deletes the directory, takes for its own.
+   * Cancels throttled work and waits for the archive's threads while the actor system terminates.
+   * Without this wait, a base backup that is still running could change files while the node's next
+   * start is using them, or while their directory is being deleted.
    */
   private void endWork() {
     terminated.countDown();
@@ -228,7 +265,11 @@ public final class ArchiveNode {
         .thenRun(archive::close);
   }
 
-  /** Steps only ask it for their pauses. The snapshots sleep in it. */
+  /**
+   * Creates a limit on the copy rate. The background tasks only ask the throttle how long to pause
+   * before their next step, whereas the upload of machine group snapshots sleeps inside the
+   * throttle.
+   */
   private Throttle throttle() {
     var rate = system.settings().config().getBytes("pekko-raft.event-store.copy-rate");
     return new Throttle(rate, clock::nanoTime, this::sleep);
@@ -245,7 +286,10 @@ public final class ArchiveNode {
     throw new CancellationException("The node has stopped.");
   }
 
-  /** A node without a data directory keeps its record in memory. */
+  /**
+   * Reads this node's record of the last archive segment that it has seen. A node without a data
+   * directory keeps the record in memory only.
+   */
   private LastSeenSegment readLastSeen(Placement placement) {
     var location = archive.store().absoluteLocation();
     if (!Placement.hasDataDir(system)) {
@@ -308,21 +352,27 @@ public final class ArchiveNode {
     snapshots.hurry();
   }
 
-  /** A failing base backup keeps its backoff, because each attempt pauses the writes. */
+  /**
+   * Makes the background tasks run as soon as possible, unless their last run failed. A failing
+   * base backup must keep its backoff, because each attempt briefly pauses the application's
+   * writes.
+   */
   private void hurryBasesUnlessFailing() {
     if (bases.failure().isEmpty()) {
       bases.hurry();
     }
   }
 
-  // The orderly stop.
+  // Closing the cluster, erasure notes, and the last upload before a shutdown.
 
   public OrderlyStop orderlyStop() {
     return orderlyStop;
   }
 
   /**
-   * Tells the standbys, through the archive, that the nodes have just erased their deleted data.
+   * Writes a note to the archive that the nodes have just erased deleted data from their files. A
+   * standby (a copy of the data that follows the archive) reads the note and then erases its own
+   * files too. The future fails if the cluster is not allowed to write to the archive location.
    */
   public CompletableFuture<Void> noteErasure() {
     if (archiver.isRefused()) {
@@ -333,18 +383,21 @@ public final class ArchiveNode {
   }
 
   /**
-   * Archives all events and all commands of machine groups that were acknowledged before this call.
-   * It fails if this node is not the archiver, or if an upload fails.
+   * Archives all events, and the effects of all commands to machine groups, that were acknowledged
+   * before this call. The stage fails if this node is not the archiver, or if an upload fails.
    */
   CompletionStage<Archived> archiveAll() {
     return archiver
-        .catchUp() // A new archiver has no generation for the snapshots yet.
+        .catchUp() // A new archiver must first start a generation for the snapshots.
         .thenApplyAsync(earlier -> machines.storeNow(), snapshots.mailbox())
         .thenCompose(stored -> stored)
         .thenCompose(set -> archiver.catchUp().thenApply(catalog -> new Archived(catalog, set)));
   }
 
-  /** Lets a phase of the shutdown wait for the last writes, for at most 90 % of its timeout. */
+  /**
+   * Adds a task to a phase of the coordinated shutdown that waits until the last writes are
+   * archived. The task waits for at most 90% of the phase's timeout.
+   */
   private void uploadAtStop(String phase, BooleanSupplier isPossible) {
     var shutdown = CoordinatedShutdown.get(system);
     var limit = Duration.ofNanos(shutdown.timeout(phase).toNanos() * 9 / 10);
@@ -362,7 +415,8 @@ public final class ArchiveNode {
     try {
       new OffloadedJob(threads).start(system, "raft-archive-" + phase, upload);
     } catch (IllegalStateException terminating) {
-      // The actor system is ended without waiting for these phases, so the peers are gone too.
+      // Skip the upload. The actor system is terminating without waiting for the shutdown phases,
+      // so this node's Raft peers have stopped too.
       return CompletableFuture.completedStage(Done.done());
     }
     return clock
@@ -389,7 +443,7 @@ public final class ArchiveNode {
                     + ".timeout."));
   }
 
-  // The status, and the operator's commands.
+  // The status and the operator's commands.
 
   private Optional<String> problem() {
     return segments
@@ -399,7 +453,10 @@ public final class ArchiveNode {
         .map(ExceptionCauses::reasonOf);
   }
 
-  /** Whether the rounds have failed for longer than an election explains. */
+  /**
+   * Returns true if the archiver's last round failed and the archive has not advanced for longer
+   * than a leader election could explain.
+   */
   public boolean isFailing() {
     return segments.failure().isPresent()
         && archiver.timeSinceProgress().compareTo(FAILING_AFTER) > 0;
@@ -416,7 +473,9 @@ public final class ArchiveNode {
             Duration.ofNanos(clock.nanoTime() - startedNanos)));
   }
 
-  /** The refusal of a command on a node whose archive is off. */
+  /**
+   * Returns the exception with which a node rejects an archive command if the archive is disabled.
+   */
   public static BackupException isOff(ActorSystem<?> system) {
     return new BackupException(
         BackupException.Reason.REFUSED,
@@ -426,9 +485,10 @@ public final class ArchiveNode {
   }
 
   /**
-   * Serves {@code ctl claim-archive}: overrides the {@link OwnershipCheck}, and completes when the
-   * archive has advanced. Fails with a {@link BackupException} if the location was not refused, or
-   * still is after 15 s.
+   * Serves {@code ctl claim-archive}, which overrides the {@link OwnershipCheck} after that check
+   * has forbidden the cluster to write to the archive location. The stage completes when the
+   * archive has advanced again. It fails with a {@link BackupException} if writing was not
+   * forbidden in the first place, or is still forbidden after 15 seconds.
    */
   public CompletionStage<ArchiveStatus> claim() {
     if (!archiver.isRefused()) {
@@ -438,7 +498,10 @@ public final class ArchiveNode {
     return overrideUntil(clock.nanoTime() + CLAIM_TIMEOUT.toNanos());
   }
 
-  /** Repeats the override, because another node may become the archiver meanwhile. */
+  /**
+   * Sends the override repeatedly until the archive accepts writes or the deadline passes. The
+   * override is repeated because another node may become the archiver in the meantime.
+   */
   private CompletionStage<ArchiveStatus> overrideUntil(long deadline) {
     if (!archiver.isRefused()) {
       return CompletableFuture.completedStage(status());
@@ -456,7 +519,9 @@ public final class ArchiveNode {
   }
 
   /**
-   * Completes when the archive has recorded the request, or fails with a {@link BackupException}.
+   * Requests a new base backup. The stage completes when the request has been recorded in the
+   * archive's catalog, without waiting for the backup itself. It fails with a {@link
+   * BackupException} if the request could not be recorded.
    */
   public CompletionStage<ArchiveStatus> requestBase() {
     AUDIT.info("Request for a base backup of the archive.");
@@ -475,12 +540,15 @@ public final class ArchiveNode {
             RaftDispatchers.clients(system));
   }
 
-  /** The times that can be restored. Only catalogs are read, and none of the application's data. */
+  /**
+   * Returns the time ranges that can be restored from the archive. This method reads only catalogs,
+   * and none of the application's data.
+   */
   public CompletionStage<List<RestorableRange>> ranges() {
     return CompletableFuture.supplyAsync(() -> archive.planner().ranges(), threads);
   }
 
-  /** Tells the command line where it can read the archive of this node. */
+  /** Returns the address at which the command-line tool can read this node's archive. */
   public ArchiveAddress address() {
     return new ArchiveAddress(
         archive.store() instanceof DirectoryStore
@@ -489,7 +557,10 @@ public final class ArchiveNode {
         archiver.status().confirmed().map(ArchiveCatalog::clusterId));
   }
 
-  /** Passes damage that a command has found to the archiver, which checks the object itself. */
+  /**
+   * Forwards a report of a corrupt or missing object from an operator's command to the archiver,
+   * which then checks the object itself.
+   */
   public CompletionStage<?> reportDamage(ArchiveDamage damage) {
     return cluster.broadcastDamage(damage);
   }

@@ -1,18 +1,21 @@
 package io.pekkoraft.internal.recovery.archive;
 
 /**
- * A position in the sequence of archived writes, such as the end of a segment or of a restore. The
- * offset alone would not identify it: while nothing is written, segments and time advance, but the
- * offset does not.
+ * A position in the sequence of writes in the archive (the continuous backup), such as the end of a
+ * segment or the target of a restore. The offset alone would not identify a position, because
+ * segments and time advance while the application writes nothing, whereas the offset does not.
  *
- * @param segment the number of the segment in which it lies
- * @param offset the writes up to this offset are before it
- * @param millis its time, in milliseconds since 1970; 0 if none is known
+ * @param segment the number of the segment (the uploaded object) that contains the position
+ * @param offset the writes with offsets up to and including this value precede the position
+ * @param millis the time of the position in milliseconds since 1970, or 0 if the time is unknown
  */
 record ArchivePosition(long segment, long offset, long millis) {
   static final ArchivePosition ORIGIN = new ArchivePosition(0, 0, 0);
 
-  /** Compares by segment and offset, because times can be wrong. */
+  /**
+   * Returns true if this position precedes {@code other}. Positions are compared by segment and
+   * offset rather than by time, because a clock can be wrong.
+   */
   boolean isBefore(ArchivePosition other) {
     return segment != other.segment ? segment < other.segment : offset < other.offset;
   }

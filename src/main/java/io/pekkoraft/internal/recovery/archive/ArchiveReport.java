@@ -6,15 +6,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a node tells the others about the archive in each round. The archiver needs the reports for
- * the {@link OwnershipCheck}. The other nodes learn from them which segment to read.
+ * One node's view of the archive (the continuous backup), which the nodes exchange in every round
+ * of their {@link Archiver}. The node that uploads segments, called the archiver, needs the reports
+ * for the {@link OwnershipCheck}. The other nodes learn from the reports which segment is the
+ * newest, so that they can read it.
  *
- * @param location the location that the node is configured for
- * @param lastSeen the newest segment that it has read there
- * @param identityMatch whether its name and path have changed since then
- * @param archiverId the id of the last generation that its process has begun
- * @param isWriting whether it is the archiver, and has written {@code lastSeen}
- * @param problem why its last attempt to write has failed
+ * @param location the archive location that the reporting node is configured to use
+ * @param lastSeen the newest segment that the node has read at that location
+ * @param identityMatch whether the node's name and data directory path have changed since it read
+ *     that segment
+ * @param archiverId the ID of the last {@link ArchiveGeneration} that the node's current process
+ *     has started
+ * @param isWriting true if the node is the archiver and has written {@code lastSeen} itself
+ * @param problem the reason why the node's last attempt to write to the archive failed
  */
 record ArchiveReport(
     String location,
@@ -25,9 +29,10 @@ record ArchiveReport(
     Optional<Problem> problem) {
 
   /**
-   * The failure of a round.
+   * Describes why a round of the archiver failed.
    *
-   * @param isRefusal whether the cluster must not write to the location, rather than can't reach it
+   * @param isRefusal true if the cluster is not allowed to write to the location, as opposed to
+   *     other failures such as an unreachable location
    */
   record Problem(String reason, boolean isRefusal) {}
 

@@ -12,18 +12,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reads the whole archive regularly, so that bit rot is found before a restore needs the object.
- * The {@link MissingObjectCheck} sees only names and sizes, and a restore drill reads only the
- * newest base backup, so neither finds a bit that flips later.
+ * Periodically reads the whole archive (the continuous backup), so that bit rot is found before a
+ * restore needs the affected object. No other check finds a bit that flips long after the upload:
+ * the {@link MissingObjectCheck} looks only at names and sizes, and a restore drill (a test
+ * restore) reads only the newest base backup.
  *
- * <p>A full pass begins once a week. It goes from the newest base backup to the oldest, and reads
- * each one and the segments up to the next, as a restore does. With the defaults, these are 2 to 8
- * base backups and up to 240 000 segments. So it works in portions, between which the other
- * background tasks run. It records its {@link Progress} in the catalog, from where the next
- * archiver continues.
+ * <p>A <em>full pass</em> starts once a week. It proceeds from the newest base backup to the
+ * oldest. It reads each backup, and the segments (the subsequent writes) up to the next backup, in
+ * the same way as a restore. With the default settings, a pass covers 2 to 8 base backups and up to
+ * 240,000 segments. The scrub therefore works in small portions, between which the other {@link
+ * BackgroundTasks} run. It records its {@link Progress} in the catalog, so that another node can
+ * continue the pass when it becomes the archiver.
  *
- * <p>An older base backup can replace a damaged one, but nothing replaces the segments after the
- * newest. So a short pass reads only these, on each day between the full passes. Not thread-safe.
+ * <p>If a base backup is damaged, a restore can start from an older backup, but nothing can replace
+ * the segments after the newest base backup. A <em>short pass</em> therefore reads only those
+ * segments, on each day between two full passes. This class is not thread-safe.
  */
 final class ArchiveScrub {
   static final int SEGMENTS_PER_RUN = 250;
@@ -36,21 +39,25 @@ final class ArchiveScrub {
   private final Throttle throttle;
 
   /**
-   * How far the last pass has come.
+   * The progress of the most recent scrub pass.
    *
-   * @param beganMillis {@link ArchiveCatalog#elapsedMillis} at its beginning
-   * @param fullMillis the same for the last full pass; equal to {@code beganMillis} if this is one
-   * @param upTo the base backups whose {@link BaseBackup#startSegment} is at most this are still to
-   *     be read; 0 when the pass has ended
-   * @param resumeToken where to continue in the segments after the base backup at {@code upTo};
-   *     empty if they are not begun
+   * @param beganMillis the value of {@link ArchiveCatalog#elapsedMillis} when the pass started
+   * @param fullMillis the value of {@link ArchiveCatalog#elapsedMillis} when the most recent full
+   *     pass started. It equals {@code beganMillis} if this pass is a full pass
+   * @param upTo the base backups whose {@link BaseBackup#startSegment} is at most this number have
+   *     not been completely processed yet. The value is 0 when the pass has finished
+   * @param resumeToken the point at which to continue reading the segments after the base backup
+   *     that {@code upTo} identifies, or empty if the pass has not started on those segments
    */
   record Progress(
       long beganMillis,
       long fullMillis,
       long upTo,
       @JsonProperty("checkpoint") Optional<String> resumeToken) {
-    /** A new archive needs no pass yet, because each of its objects has just been read back. */
+    /**
+     * The progress of an archive that has never been scrubbed. A new archive does not need a pass
+     * immediately, because each of its objects was read back after its upload.
+     */
     private static final Progress NONE = new Progress(0, 0, 0, Optional.empty());
 
     static Progress of(ArchiveCatalog catalog) {
@@ -107,20 +114,24 @@ final class ArchiveScrub {
     this.throttle = throttle;
   }
 
-  /** How often those objects are read that no older object can replace. */
+  /** Returns the interval at which the objects that no older object can replace are verified. */
   static Duration shortPassInterval(ArchiveSettings settings) {
     return Collections.min(List.of(SHORT_PASS_INTERVAL, settings.scrubInterval()));
   }
 
-  /** Whether a pass takes longer than its interval. */
+  /**
+   * Returns true if the current full pass has been running for longer than the interval between
+   * full passes.
+   */
   static boolean isLate(ArchiveCatalog catalog, ArchiveSettings settings) {
     var progress = Progress.of(catalog);
     return progress.isFull() && !progress.hasEnded() && progress.isFullPassDue(catalog, settings);
   }
 
   /**
-   * Checks the object that an operator's read has reported. That read has stopped at the first
-   * damage, so a new pass looks for more.
+   * Returns a job that checks the object which an operator's command has reported as damaged, or
+   * empty if there is no such report. The job then starts a new full pass, because the command
+   * stopped at the first damaged object and there may be more.
    */
   Optional<BackgroundJob> checkReported(ArchiveCatalog catalog) {
     return archiver.reportedDamage().map(damage -> new Recheck(catalog, damage));
@@ -163,11 +174,14 @@ final class ArchiveScrub {
     }
   }
 
-  /** Reads the next portion, if a pass is under way or due. */
+  /**
+   * Returns a job that reads the next portion of the archive, or empty if no scrub pass is in
+   * progress or due.
+   */
   Optional<BackgroundJob> advance(ArchiveCatalog catalog) {
     var progress = Progress.of(catalog);
     if (catalog.chains().isEmpty()) {
-      return Optional.empty(); // A new base backup comes first.
+      return Optional.empty(); // Wait until there is a usable base backup.
     } else if (!progress.hasEnded()) {
       return Optional.of(portion(catalog, progress));
     } else if (progress.isFullPassDue(catalog, settings)) {
@@ -178,7 +192,10 @@ final class ArchiveScrub {
     return Optional.empty();
   }
 
-  /** Works on the newest base backup that the pass has not finished. */
+  /**
+   * Returns the job for the newest base backup that the pass has not finished. If no such backup
+   * remains, the job records the end of the pass.
+   */
   private BackgroundJob portion(ArchiveCatalog catalog, Progress progress) {
     return catalog.inventory().bases().stream()
         .filter(it -> it.startSegment() <= progress.upTo())
@@ -196,7 +213,10 @@ final class ArchiveScrub {
     return BackgroundJob.Next.END;
   }
 
-  /** Reads a base backup if that is due, and up to {@link #SEGMENTS_PER_RUN} segments after it. */
+  /**
+   * One portion of a scrub pass. This job verifies a base backup if the pass requires it, and then
+   * up to {@link #SEGMENTS_PER_RUN} of the segments after that backup.
+   */
   private final class Portion implements BackgroundJob {
     private enum State {
       READING_BASE,
@@ -246,9 +266,12 @@ final class ArchiveScrub {
       if (!next.equals(Next.END)) {
         return next;
       } else if (!reading.isIntact()) {
-        return endChain(); // Its segments now belong to the base backup before it.
+        // Skip the segments after this backup, because they are now read as part of the chain of
+        // the previous base backup.
+        return endChain();
       } else if (base.isDamaged()) {
-        // An operator has put an intact copy back. The next portion has the segments after it.
+        // The backup was marked as damaged, but an operator has replaced it with an intact copy.
+        // Mark it as usable, and leave the segments after it to the next portion.
         archiver.update(catalog.generation(), inventory -> inventory.withMissing(base, false));
         return endWith(catalog, progress);
       }

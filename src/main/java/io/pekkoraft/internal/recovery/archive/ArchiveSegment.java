@@ -12,24 +12,31 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
 /**
- * The writes that one round of the {@link Archiver} uploads: those of all groups with offsets above
- * {@code from}, up to {@code to}. No atomic write has offsets on both sides of {@code to}.
+ * The writes that the {@link Archiver} uploads to the archive (the continuous backup) as one
+ * object. A segment covers the writes of all event groups (the Raft groups of the event store)
+ * whose offsets are greater than {@code from} and at most {@code to}. No atomic write has offsets
+ * on both sides of {@code to}.
  *
- * <p>A segment stores whole batches, because the running hash of a group covers whole batches.
- * Example: if {@code to} is 7000, and a batch has writes at 6990 and 7010, then this segment and
- * the next both have that batch. A restore applies it once.
+ * <p>Each group commits its writes in numbered batches, and maintains a running hash over those
+ * batches, which a restore verifies. A segment stores whole batches, because the hash covers whole
+ * batches. For example, if {@code to} is 7000 and a batch has writes at the offsets 6990 and 7010,
+ * then both this segment and the next segment contain that batch. A restore applies the batch only
+ * once.
  *
- * @param perGroup the batches of each group, in the order of their numbers
+ * @param perGroup the batches of each group, ordered by group number
  */
 record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatches> perGroup) {
 
-  /** A segment without batches. */
+  /** Returns a segment that contains no batches. */
   static ArchiveSegment empty(long offset, List<BatchPosition> positions) {
     return new ArchiveSegment(
         offset, offset, positions.stream().map(it -> new GroupBatches(it, List.of())).toList());
   }
 
-  /** For each group, the last batch that ends here as a whole. */
+  /**
+   * Returns, for each group, the position of the last batch that is completely covered at the end
+   * of this segment.
+   */
   List<BatchPosition> positions() {
     return positionsAt(to);
   }
@@ -39,10 +46,12 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
   }
 
   /**
-   * Passes on the changes up to an offset, for each group that has any.
+   * Passes the changes up to {@code offset} to {@code receiver}, once for each group that has such
+   * changes.
    *
-   * @param withParts whether to add the first writes of a batch that goes beyond the offset. Their
-   *     last offset is recorded as the group's, as a whole batch would. The whole batch may follow
+   * @param withParts if true, a batch that extends beyond {@code offset} contributes its writes up
+   *     to that offset. The last offset of those writes is recorded as the group's last offset, as
+   *     it would be for a whole batch. The whole batch may still be applied later
    */
   void applyThrough(long offset, boolean withParts, BiConsumer<Integer, Mutations> receiver) {
     for (var group = 0; group < perGroup.size(); group++) {
@@ -60,7 +69,10 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
     }
   }
 
-  /** The offsets and the time of each write of this segment, in the order of the offsets. */
+  /**
+   * Returns the write markers of this segment in offset order. A write marker holds the offsets and
+   * the time of one write.
+   */
   List<WriteMarker> writeMarkers() {
     return perGroup.stream()
         .flatMap(GroupBatches::writeMarkers)
@@ -70,8 +82,9 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
   }
 
   /**
-   * The part of this segment after these positions. Empty if it does not continue them, because
-   * batches are missing in between, or a hash differs.
+   * Returns the part of this segment that follows the given batch positions, one for each group.
+   * Returns empty if the segment does not continue from those positions, because batches are
+   * missing in between or a running hash differs.
    */
   Optional<ArchiveSegment> after(List<BatchPosition> positions) {
     var rest =
@@ -83,7 +96,10 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
         .filter(it -> rest.size() == positions.size());
   }
 
-  /** The lowest offset from {@code offset} on that divides no atomic write. */
+  /**
+   * Returns the lowest offset, at or after {@code offset}, at which a restore can stop without
+   * splitting an atomic write.
+   */
   long boundaryAtOrAfter(long offset) {
     var boundary = offset;
     for (var write : sorted(perGroup, Comparator.comparingLong(WriteMarker::first))) {
@@ -94,7 +110,10 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
     return boundary;
   }
 
-  /** The highest offset up to {@code offset} that divides no atomic write. */
+  /**
+   * Returns the highest offset, at or before {@code offset}, at which a segment can end without
+   * splitting an atomic write.
+   */
   static long boundaryAtOrBefore(long offset, List<GroupBatches> perGroup) {
     var boundary = offset;
     for (var write : sorted(perGroup, Comparator.comparingLong(WriteMarker::last).reversed())) {
@@ -105,7 +124,10 @@ record ArchiveSegment(long from, long to, @JsonProperty("tails") List<GroupBatch
     return boundary;
   }
 
-  /** The writes with more than one offset, which a boundary could divide. */
+  /**
+   * Returns, in the given order, the writes that span more than one offset. Only these writes can
+   * be split by a boundary.
+   */
   private static List<WriteMarker> sorted(
       List<GroupBatches> perGroup, Comparator<WriteMarker> order) {
     return perGroup.stream()

@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The section {@code pekko-raft.archive}; see reference.conf. */
+/**
+ * The settings of the archive (the continuous backup for point-in-time recovery), read from the
+ * configuration section {@code pekko-raft.archive}. See reference.conf for the meaning of the
+ * settings.
+ */
 public record ArchiveSettings(
     String location,
     Duration interval,
@@ -20,9 +24,11 @@ public record ArchiveSettings(
     Duration scrubInterval,
     Duration machineInterval) {
   /**
-   * The disk space in which a node keeps writes while the archive is away; enough for 17 minutes at
-   * 1 MiB/s. Its replicas get equal parts. Beyond its part, a replica drops them, and the archive
-   * continues with a new base backup instead.
+   * The maximum disk space, in bytes, in which a node keeps writes that have not been archived yet,
+   * for example while the archive is unreachable. This is enough for 17 minutes at 1 MiB/s. The
+   * space is divided equally among the node's replicas. A replica that exceeds its share drops its
+   * unarchived writes. If no other replica has those writes, the archive records a gap and
+   * continues with a new base backup.
    */
   public static final long MAX_BACKLOG_BYTES = 1 << 30;
 
@@ -38,18 +44,20 @@ public record ArchiveSettings(
   }
 
   /**
-   * The least time between two base backups that are caused by writes. Without it, a small store
-   * with many overwrites would get thousands, and each catalog lists them all.
+   * Returns the minimum time between two base backups that are triggered by the volume of writes.
+   * Without this limit, a small store with many overwrites would get thousands of base backups, all
+   * of which are listed in every segment's catalog.
    */
   Duration minBaseInterval() {
     return Collections.min(List.of(baseInterval, Duration.ofDays(1)));
   }
 
   /**
-   * Empty if the archive is off.
+   * Reads and validates the archive settings of an actor system. Returns empty if the archive is
+   * disabled.
    *
    * @throws IllegalArgumentException if a setting is invalid
-   * @throws IllegalStateException if the application lacks the AWS SDK
+   * @throws IllegalStateException if the location is in S3 and the AWS SDK is not on the class path
    */
   public static Optional<ArchiveSettings> of(ActorSystem<?> system) {
     var config = DataDirectory.settingsOf(system);
@@ -67,7 +75,9 @@ public record ArchiveSettings(
   }
 
   /**
-   * @param raft the section {@code pekko-raft}
+   * Reads the archive settings from a configuration.
+   *
+   * @param raft the configuration section {@code pekko-raft}
    */
   static ArchiveSettings read(Config raft) {
     var archive = raft.getConfig("archive");

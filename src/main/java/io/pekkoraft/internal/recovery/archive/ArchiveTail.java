@@ -13,16 +13,25 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * Reads an archive while it grows, for a standby or a restore.
+ * Reads an archive (the continuous backup) while the archive grows. It is used by restores and by a
+ * standby, which is a copy of the data that keeps applying new archive segments so that it can take
+ * over from the cluster.
  *
- * <p>The planner takes one {@link BackupChain} from the catalog. A standby outlives its chain: its
- * base backup expires after two weeks, and a segment may get lost after it was applied. So this
- * class asks only whether the next segment continues the running hashes of an {@link ArchiveCut}.
+ * <p>A {@link RestorePlanner} selects one {@link BackupChain}, that is, a base backup and the
+ * unbroken sequence of segments after it. A standby outlives such a chain: its base backup expires
+ * after about two weeks, and a segment may be lost after the standby has applied it. To advance,
+ * this class therefore checks only that the next segment continues the running hashes of the state
+ * that the reader has reached, which is described by an {@link ArchiveCut}.
  *
- * <p>The methods block, and throw a {@link BackupException}. Not thread-safe.
+ * <p>The methods block, and throw a {@link BackupException} on failure. This class is not
+ * thread-safe.
  */
 public final class ArchiveTail implements RestoreSource {
-  /** Only a whole search finds the segments after a lost one, or notices an emptied location. */
+  /**
+   * The maximum number of quick checks for the next segment between two full searches of the
+   * archive. Only a full search finds the segments that follow a lost segment, or detects that the
+   * location has been emptied.
+   */
   private static final int LOOKS_PER_SEARCH = 30;
 
   private final Archive archive;
@@ -30,32 +39,42 @@ public final class ArchiveTail implements RestoreSource {
   private ReadAhead segments;
   private int looksUntilSearch;
 
-  /** A base backup, and the cut that its data has. */
+  /** The folder of a base backup, and the cut that describes the backup's data. */
   public record Base(String folder, ArchiveCut cut) {}
 
   /**
-   * The writes of one segment, which lead to a cut.
+   * The writes of one segment, which advance a restore to {@code cut}.
    *
-   * @param archivedBytes the size of all segments that the archive has received up to this one
+   * @param archivedBytes the total size of all segments that the archive has received, up to and
+   *     including this segment
    */
   public record Step(ArchiveCut cut, ArchiveSegment segment, long archivedBytes) {
 
-    /** Passes on the changes of each group that has any. */
+    /**
+     * Passes the changes of this step to {@code receiver}, once for each event group that has
+     * changes.
+     */
     public void apply(BiConsumer<Integer, Mutations> receiver) {
       segment.applyThrough(cut.offset(), /* withParts= */ true, receiver);
     }
   }
 
-  /** Call {@link #refresh} first. */
+  /**
+   * Creates a reader for an archive. Call {@link #refresh} before any method that reads the
+   * archive's content.
+   */
   public ArchiveTail(Archive archive) {
     this.archive = archive;
   }
 
-  /** Finds the newest segment. That takes two requests if there is no new one. */
+  /**
+   * Finds the newest segment. If there is no new segment, this normally costs only two requests to
+   * the object store.
+   */
   @Override
   public void refresh() {
     var looks = looksUntilSearch;
-    looksUntilSearch = 0; // After a failure, too.
+    looksUntilSearch = 0; // If this call fails, the next call does a full search.
     if (looks > 0 && findsEndNearby()) {
       looksUntilSearch = looks - 1;
     } else {
@@ -103,7 +122,7 @@ public final class ArchiveTail implements RestoreSource {
     return ArchiveCut.endOf(catalog());
   }
 
-  // Following.
+  // Following the archive as it grows.
 
   @Override
   public Optional<Step> next(ArchiveCut from, ArchiveCut goal) {
@@ -119,8 +138,9 @@ public final class ArchiveTail implements RestoreSource {
   }
 
   /**
-   * A new archiver may not have seen the last segments of the deposed one, and then uses their
-   * numbers again. So a later generation is read from its first segment.
+   * Returns the number of the segment to read after {@code cut}. A new archiver may not have seen
+   * the last segments of a deposed archiver, and then reuses their numbers. A later archive
+   * generation is therefore always read from its first segment.
    */
   private long segmentAfter(ArchiveCut cut) {
     var next = Math.max(cut.segment() + 1, catalog().firstSegment());
@@ -165,16 +185,22 @@ public final class ArchiveTail implements RestoreSource {
     return new BackupDirectory(archive.store(), folder);
   }
 
-  /** Changes whenever the {@link #newest} snapshots may have, and costs no download. */
+  /**
+   * Returns a token that changes whenever the snapshots of the {@link #newest} state may have
+   * changed. Computing the token does not download any object.
+   */
   public String snapshotsVersion() {
     var generation = catalog().generation();
     return new ArchivedMachines(archive).newestComplete(generation).orElse(generation.folder())
         + catalog().chains().stream().map(chain -> chain.base().folder()).toList();
   }
 
-  // Choosing the state of a new cluster.
+  // Choosing the initial state of a new cluster.
 
-  /** The newest base backup, which shows the shape of the archived cluster. */
+  /**
+   * Opens the base backup that leads to the newest restorable state. The backup shows which groups
+   * the archived cluster has.
+   */
   public BackupDirectory newestBase() {
     return toNewest().base();
   }
@@ -202,15 +228,20 @@ public final class ArchiveTail implements RestoreSource {
     return new Selection(state, plan.route(), plan.base(), info);
   }
 
-  /** The newest state that a base backup leads to. If the archive ends in a gap, that is before. */
+  /**
+   * Returns the newest state that can be restored from a base backup. If the archive has a gap that
+   * no base backup follows yet, this is the state before the gap.
+   */
   public ArchivedState newest() {
     var plan = toNewest();
     return stateOf(plan, plan.machines());
   }
 
   /**
-   * Like {@link #newest}, but fails unless it has all that a stopped cluster has acknowledged. No
-   * older snapshot stands in for a damaged one.
+   * Returns the {@link #newest} state, but throws unless that state includes everything that a
+   * closed cluster (a cluster that no longer accepts writes) has acknowledged. Unlike {@link
+   * #newest}, this method does not fall back to an older state machine snapshot if the final
+   * snapshot is damaged.
    */
   public ArchivedState after(FinalSegment stop) {
     var plan = toNewest();
@@ -239,7 +270,8 @@ public final class ArchiveTail implements RestoreSource {
             new ArchivePosition(plan.end().segment(), offset, plan.time().toEpochMilli()),
             stored.catalog().generation(),
             stored.catalog().format(),
-            // A base backup may be ahead of the segment by batches that have no offset.
+            // Use the later position of each group, because a base backup may be ahead of the
+            // segment by batches that contain no write with an offset.
             ArchiveCut.laterOf(stored.segment().positionsAt(offset), plan.positions()));
     return new ArchivedState(cut, SavedSnapshots.of(machines, plan.base()));
   }

@@ -7,13 +7,15 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads that may hang on the archive's location. Each task gets one at once, and none keeps
- * the JVM alive. Idle threads end. Thread-safe.
+ * The executor for archive work that may block indefinitely on the archive's location, for example
+ * on a lost network mount. Every task gets a thread immediately, so a hanging task does not delay
+ * other tasks. The threads are daemon threads, so they do not keep the JVM alive, and they exit
+ * when they are idle. This class is thread-safe.
  */
 final class ArchiveThreads implements Executor {
   private final Executor pool;
 
-  /** Guarded by this. */
+  /** The number of submitted tasks that have not finished. Guarded by {@code this}. */
   private int runningTasks;
 
   ArchiveThreads(String name) {
@@ -49,7 +51,10 @@ final class ArchiveThreads implements Executor {
     notifyAll();
   }
 
-  /** Returns whether all tasks have ended within the limit, also those that they have started. */
+  /**
+   * Waits until all tasks have finished, including any tasks that they submit. Returns false if a
+   * task is still running when the time limit expires or the thread is interrupted.
+   */
   synchronized boolean awaitIdle(Duration limit) {
     var deadline = System.nanoTime() + limit.toNanos();
     try {

@@ -9,42 +9,49 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * All that the archive needs from the cluster. {@link RunningCluster} implements it over the
- * network, and the tests of the archive's rules with a model. A list has one element for each event
- * group, in their order. No method waits for another node; a result fails if a group does not
- * answer in time.
+ * The operations that the archive (the continuous backup) needs from the cluster whose data it
+ * stores. {@link RunningCluster} implements this interface over the network, and the tests of the
+ * archive's logic implement it with a model.
+ *
+ * <p>Lists of surveys, fences and positions have one element for each event group (Raft group of
+ * the event store), ordered by group number. No method waits for another node. A returned future
+ * fails if a group does not respond in time.
  */
 interface ArchivedCluster {
-  /** The cluster's active format version. */
+  /** Returns the cluster's active format version. */
   int format();
 
   /**
-   * Whether this node leads the first group, and so should write the archive. If two nodes think
-   * so, the newer {@link ArchiveGeneration} wins.
+   * Returns true if this node leads the first event group and should therefore write the archive.
+   * If two nodes both consider themselves the archiver, the node with the newer {@link
+   * ArchiveGeneration} wins.
    */
   boolean isArchiver();
 
   /**
-   * Asks the nodes that can become the archiver, and returns the answers of the others.
+   * Requests a report from each of the other nodes that can become the archiver. The result omits
+   * the nodes that do not respond.
    *
-   * @param isUrgent whether the archiver should also begin a round at once
+   * @param isUrgent if true, the request also asks the archiver to start its next upload round
+   *     immediately
    */
   CompletableFuture<List<ArchiveReport>> reports(boolean isUrgent);
 
   /**
-   * Asks each replica how far it is. The requests bypass Raft, so they need no leader and append
-   * nothing to the log.
+   * Asks every replica for the last batch that it has applied. The requests bypass Raft, so they
+   * need no leader and append nothing to the log.
    */
   CompletableFuture<List<Survey>> survey();
 
   /**
-   * The answers of the replicas of one group.
+   * The combined responses of the replicas of one event group.
    *
-   * @param newest the position of the replica that has applied most
-   * @param isConfirmed whether {@code newest} is known to include each batch that was committed
+   * @param newest the position of the most up-to-date replica that has responded
+   * @param isConfirmed true if {@code newest} is known to include every batch that was committed
    *     before the survey
-   * @param isComplete whether all replicas have answered
-   * @param backlogs reads the backlog of each replica that has answered
+   * @param isComplete true if all replicas have responded
+   * @param backlogs for each replica that has responded, a reader for its backlog (the batches that
+   *     it keeps until they are archived)
    */
   record Survey(
       BatchPosition newest,
@@ -57,18 +64,27 @@ interface ArchivedCluster {
   }
 
   /**
-   * Returns a watermark of all groups: an offset up to which all writes are committed, and no
-   * further one will be. It is at least {@code atLeast}, and covers each write that was committed
-   * before the call.
+   * Returns a watermark for all groups: an offset up to which all writes are committed, and at or
+   * below which no further write will be committed. The watermark is at least {@code atLeast}, and
+   * covers every write that was committed before the call.
    */
   CompletableFuture<Long> watermark(long atLeast);
 
-  /** Reads the fence of each group linearizably. It names the last batch and the running hash. */
+  /**
+   * Reads the {@link Fence} of each group with a linearizable read. A fence contains the number of
+   * the group's last batch and the running hash over its batches.
+   */
   CompletableFuture<List<Fence>> fences();
 
-  /** The fences of the groups, and a survey that has followed them. */
+  /**
+   * The current end of each group's history: the groups' fences, and a survey that was made after
+   * the fences were read.
+   */
   record Ends(List<Fence> fences, List<Survey> surveys) {
-    /** Joins the last batch of each group, from its fence, with its id, from its survey. */
+    /**
+     * Returns the position of each group's last batch. The batch comes from the group's fence, and
+     * the group's ID comes from the survey.
+     */
     List<BatchPosition> positions() {
       return IntStream.range(0, fences.size())
           .mapToObj(it -> BatchPosition.of(surveys.get(it).newest().group(), fences.get(it)))
@@ -80,15 +96,22 @@ interface ArchivedCluster {
     return fences().thenCompose(fences -> survey().thenApply(it -> new Ends(fences, it)));
   }
 
-  /** Removes archived batches from the backlog of this node. */
+  /**
+   * Removes the batches up to the given archived positions from this node's backlog, in which
+   * batches are kept until they are archived.
+   */
   void trimBacklog(List<BatchPosition> archived);
 
   /**
-   * Whether this node runs groups with the application's own state machines. Segments lack their
-   * commands, so they need a base backup each day.
+   * Returns true if this node runs plain groups, which are Raft groups whose peers the application
+   * spawns itself. Archive segments do not contain the commands of these groups, so a base backup
+   * is needed every day.
    */
   boolean hasPlainGroups();
 
-  /** Opens the data of all groups at one instant, which pauses the writes briefly. */
+  /**
+   * Opens a consistent cut for a base backup: the data of all groups as of a single instant.
+   * Opening the cut briefly pauses writes.
+   */
   CompletableFuture<? extends BackupContent> openCut();
 }

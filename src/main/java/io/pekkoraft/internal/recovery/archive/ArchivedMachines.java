@@ -13,34 +13,54 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
- * Reads and deletes the snapshots of the machine groups in the archive. Segments can't hold their
- * commands, because a restore has none of the application's classes to apply them. So the archiver
- * stores a <em>set</em> with a snapshot of each group, in the format of a backup. A restore takes
- * the newest set that is not after its time, or else the snapshots in its base backup.
+ * Reads and deletes the snapshots of machine groups in the archive (the continuous backup). A
+ * machine group is a Raft group that runs one of the application's own state machines on nodes that
+ * the library chooses.
  *
- * <p>The catalog does not list the sets, because a week has two thousand. They are numbered in the
- * folder of their generation, and expire with it. For an unchanged group, a set refers to an
- * earlier set of the same generation, so a snapshot never expires before the sets that need it. The
- * methods block, and throw a {@link BackupException}.
+ * <p>Archive segments cannot hold the commands of these groups, because a restore does not have the
+ * application's classes and so could not apply the commands. Instead, the archiver periodically
+ * stores a <em>set</em> with one snapshot of each group, in the format of a backup. A restore uses
+ * the newest set that is not later than its target time. If there is no such set after its base
+ * backup, the restore uses the snapshots in the base backup.
+ *
+ * <p>The catalog does not list the sets, because about two thousand are stored per week. The sets
+ * are numbered within the folder of their {@link ArchiveGeneration}, and expire with that
+ * generation. For a group that has not changed, a set refers to an earlier set of the same
+ * generation, so a snapshot never expires before the sets that need it.
+ *
+ * <p>The methods block, and throw a {@link BackupException} on failure.
  */
 record ArchivedMachines(Archive archive) {
-  /** The file with the number of the newest segment when the set was taken. It needs no clock. */
+  /**
+   * The name of the file in which a set records the number of the archive's newest segment at the
+   * time the set was taken. This number orders the set relative to the segments without relying on
+   * a clock.
+   */
   static final String SEGMENT = "segment.json";
 
-  /** The number of the newest set that has a manifest; 0 if there is none. */
+  /**
+   * Returns the number of the newest set in an archive generation that has a manifest, or 0 if
+   * there is no such set. The set may be unfinished.
+   */
   long lastBegun(ArchiveGeneration generation) {
     return NewestSegment.lastExisting(
         number -> archive.has(generation.machines(number) + BackupDirectory.MANIFEST), 0);
   }
 
-  /** The folders of a generation's sets, also of unfinished ones, the newest first. */
+  /**
+   * Returns the folders of the sets in an archive generation, newest first, including unfinished
+   * sets.
+   */
   List<String> foldersOf(ArchiveGeneration generation) {
     return LongStream.iterate(lastBegun(generation), number -> number > 0, number -> number - 1)
         .mapToObj(generation::machines)
         .toList();
   }
 
-  /** The folder of a generation's newest complete set. This downloads nothing. */
+  /**
+   * Returns the folder of the newest complete set in an archive generation. This method only checks
+   * which objects exist, and downloads nothing.
+   */
   Optional<String> newestComplete(ArchiveGeneration generation) {
     return foldersOf(generation).stream()
         .filter(folder -> archive.has(folder + BackupDirectory.CHECKSUMS))
@@ -48,11 +68,11 @@ record ArchivedMachines(Archive archive) {
   }
 
   /**
-   * The snapshots for a restore from a base backup.
+   * Selects the snapshot of each machine group for a restore that starts from {@code base}.
    *
-   * @param end where the restore ends. At the end of the archive, it takes the newest set, even if
-   *     that is some seconds newer than the last segment
-   * @param time of {@code end}
+   * @param end the position at which the restore stops. If this is the end of the archive, the
+   *     newest set is used, even if that set is a few seconds newer than the last segment
+   * @param time the time of {@code end}
    */
   SavedMachines upTo(ArchiveCatalog catalog, BaseBackup base, ArchivePosition end, Instant time) {
     var saved = new SavedMachines();
@@ -72,12 +92,17 @@ record ArchivedMachines(Archive archive) {
         generations.stream().filter(it -> it.number() >= base.generation().number()).toList();
     if (!offer(sinceBase, isInTime.and(precedesBase.negate()), saved)
         && !saved.offerUnchecked(baseFiles)) {
-      offer(generations, precedesBase, saved); // A group was unavailable during the base backup.
+      // Fall back to sets from before the base backup, because a group was unavailable during that
+      // backup.
+      offer(generations, precedesBase, saved);
     }
     return saved;
   }
 
-  /** Offers the suitable sets, the newest first, and returns whether no group is missing then. */
+  /**
+   * Offers the sets that match {@code suits} to {@code saved}, newest first, until every group has
+   * a snapshot. Returns true if that point was reached.
+   */
   private boolean offer(
       List<ArchiveGeneration> generations, Predicate<StoredSet> suits, SavedMachines saved) {
     for (var index = generations.size() - 1; index >= 0; index--) {
@@ -97,7 +122,7 @@ record ArchivedMachines(Archive archive) {
     }
   }
 
-  /** Empty if the set is unfinished or damaged. */
+  /** Opens the set in a folder. Returns empty if the set is unfinished or damaged. */
   private Optional<StoredSet> open(String folder) {
     var found = new ArrayList<StoredSet>();
     Archive.damageOf(
@@ -110,21 +135,28 @@ record ArchivedMachines(Archive archive) {
     return found.stream().findFirst();
   }
 
-  /** Whether a set is complete, and has an intact manifest. This does not read its snapshots. */
+  /**
+   * Returns true if the set in a folder is complete and has an intact manifest. This method does
+   * not read the set's snapshots.
+   */
   boolean isReadable(String folder) {
     return open(folder).isPresent();
   }
 
-  /** Whether a restore can take the snapshot of a group from this set. It reads that snapshot. */
+  /**
+   * Returns true if a restore could use the given group's snapshot from the set in a folder. This
+   * method reads the snapshot to verify it.
+   */
   boolean hasIntactSnapshot(String folder, String group) {
     return open(folder).filter(set -> set.files().hasIntactSnapshotOf(group)).isPresent();
   }
 
-  /** Compares the files of all complete sets of a generation with their checksums. */
+  /** Verifies the checksums of the files of all complete sets in an archive generation. */
   void verify(ArchiveGeneration generation) {
     var referenced = new HashSet<String>();
     for (var folder : foldersOf(generation)) {
-      // A set to which a later one refers was complete, so its checksums must not be missing.
+      // Also verify a set that a later set refers to. Such a set was complete, so a missing
+      // checksum file indicates damage rather than an unfinished upload.
       if (referenced.contains(folder) || archive.has(folder + BackupDirectory.CHECKSUMS)) {
         var set = new BackupDirectory(archive.store(), folder);
         set.verifyFiles(size -> {});

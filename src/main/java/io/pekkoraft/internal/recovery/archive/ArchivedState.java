@@ -2,5 +2,12 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.internal.recovery.backup.SavedSnapshots;
 
-/** All that a new cluster begins with: the event groups, and the snapshots of the other groups. */
+/**
+ * The state in the archive (the continuous backup) from which a restore or a standby creates a new
+ * cluster.
+ *
+ * @param cut the state of the event groups, which are the Raft groups of the event store
+ * @param snapshots the snapshots of the other Raft groups, which run the application's own state
+ *     machines
+ */
 public record ArchivedState(ArchiveCut cut, SavedSnapshots snapshots) {}

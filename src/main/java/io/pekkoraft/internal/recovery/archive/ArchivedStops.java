@@ -11,31 +11,40 @@ import java.util.UUID;
 import java.util.stream.LongStream;
 
 /**
- * The objects through which a cluster and its standby agree on which of them may accept writes.
+ * Reads and writes the archive objects through which a cluster and its standby agree on which of
+ * the two may accept writes. A standby is a copy of the data that follows the archive (the
+ * continuous backup), and a <em>promotion</em> turns the standby into a new cluster.
+ *
+ * <p>For a planned failover, an operator first runs {@code ctl close}. This starts a <em>stop</em>:
+ * the nodes stop accepting writes (they are <em>closed</em>), and the cluster declares a <em>final
+ * segment</em>, up to which the archive contains every acknowledged write. The operator then either
+ * promotes the standby or <em>resumes</em> the cluster with {@code ctl open}. The following objects
+ * record these steps:
  *
  * <pre>
- *   stops/N            a {@link CloseAttempt} has begun
- *   stops/N.final      its {@link FinalSegment}
- *   stops/N.resumed    the cluster accepts writes again, which voids that segment
+ *   stops/N            stop N (a {@link CloseAttempt}) has started
+ *   stops/N.final      the {@link FinalSegment} of stop N
+ *   stops/N.resumed    the cluster accepts writes again, so the final segment is invalid
  *   stops/N.overridden a setting has opened the cluster, even if a standby was promoted
- *   promoted           a standby has taken over; its ID is that of the standby and a random part
- *   stops/candidate    the ID of the last promotion that has tried to create the object promoted
- *   stops/ID.shared    a second command relies on that promotion, so the first must not revoke it
- *   stops/ID.revoked   that promotion was given up
+ *   promoted           a standby has taken over; contains the promotion ID (standby ID + random part)
+ *   stops/candidate    the ID of the last promotion that has tried to create the object "promoted"
+ *   stops/ID.shared    a second command relies on promotion ID, so the first must not revoke it
+ *   stops/ID.revoked   promotion ID was abandoned
  * </pre>
  *
- * <p>A closed cluster may be opened just when its standby is promoted, and they must not both
- * succeed. Some servers ignore {@code If-None-Match}, so creating one object can't decide that.
- * Instead, each side writes its own object, and then looks for the other's, as in Dekker's
- * algorithm. At least one of them sees the other, and gives up. The two sides are {@link #promote}
- * and {@link #hasEnded}.
+ * <p>An operator may open a closed cluster at the same moment as its standby is promoted, and the
+ * two operations must not both succeed. Some S3-compatible servers ignore {@code If-None-Match}, so
+ * the creation of a single object cannot decide the race. Instead, each side writes its own object
+ * and then checks for the other side's object, as in Dekker's algorithm. At least one side sees the
+ * other and aborts. The checks of the two sides are in {@link #promote} and {@link #hasEnded}.
  *
- * <p>Two standbys may also be promoted at the same moment. They don't know each other's names, so
- * they use the first half of Lamport's fast mutual exclusion algorithm: write the candidate, check
- * that {@code promoted} is missing, create it, and read the candidate again. At most one standby
- * finds its ID in both objects. It is possible that neither does.
+ * <p>Two standbys may also be promoted at the same moment. Neither has the other's name, so they
+ * use the first half of Lamport's fast mutual exclusion algorithm: write {@code stops/candidate},
+ * check that {@code promoted} does not exist, create {@code promoted}, and read {@code
+ * stops/candidate} again. At most one standby finds its own ID in both objects. It is possible that
+ * neither does.
  *
- * <p>The methods block, and throw a {@link BackupException}.
+ * <p>The methods block, and throw a {@link BackupException} on failure.
  */
 public record ArchivedStops(Archive archive) {
   private static final String FOLDER = "stops/";
@@ -48,47 +57,66 @@ public record ArchivedStops(Archive archive) {
   private static final String PROMOTED = "promoted";
 
   /**
-   * The promotion that shuts the former cluster out, as one standby sees it.
+   * The promotion that is recorded in the archive and bars the former cluster from accepting
+   * writes, as seen by one standby.
    *
-   * @param isOwn false if another standby has been promoted, or may have been
+   * @param promotion the ID of the promotion
+   * @param isOwn true if the promotion is this standby's own. False if another standby has been
+   *     promoted or may have been promoted
    */
   public record Claim(String promotion, boolean isOwn) {}
 
   /**
-   * The facts on which a standby has based its decision to take over. They tell later whether that
-   * decision still holds.
+   * The facts on which a standby based its decision to take over from the former cluster. {@link
+   * ArchivedStops#standingOf} later compares these facts with the archive to determine whether the
+   * decision is still valid.
    *
-   * @param promotion the id of the promotion, also if it could not be written to the archive
-   * @param stop the number of the stop whose final segment the standby has taken
-   * @param segment the last segment that the standby has taken
-   * @param reopenings how often {@code ctl open --force} had run; empty if that could not be read
+   * @param promotion the ID of the promotion, even if the promotion could not be written to the
+   *     archive
+   * @param stop the number of the stop ({@code ctl close}) whose final segment the standby relied
+   *     on, or empty if there was no such stop
+   * @param segment the number of the last archive segment that the takeover includes
+   * @param reopenings the number of times that {@code ctl open --force} had been run, or empty if
+   *     that number could not be read
    */
   public record Takeover(
       String promotion, Optional<Long> stop, long segment, Optional<Long> reopenings) {}
 
-  /** What the archive says about a {@link Takeover}. */
+  /** Indicates whether a {@link Takeover} is still valid according to the archive. */
   public enum Standing {
-    /** The promotion still shuts the former cluster out. */
+    /**
+     * The promotion is recorded in the archive, and still bars the former cluster from accepting
+     * writes.
+     */
     HOLDS,
-    /** The former cluster was opened again, and may have acknowledged later writes. */
+    /**
+     * The takeover is invalid: the former cluster has been reopened, and may have acknowledged
+     * later writes.
+     */
     VOID,
-    /** The archive can't be read, or has no trace of the promotion. */
+    /** The archive cannot be read, or contains no record of the promotion. */
     UNKNOWN
   }
 
-  // For a standby.
+  // Methods that a standby calls.
 
-  /** That of the newest stop; empty if it has none, or the cluster has resumed since. */
+  /**
+   * Returns the final segment of the newest stop. Returns empty if there is no stop, if the newest
+   * stop has not declared a final segment, or if the cluster has resumed since that stop.
+   */
   public Optional<FinalSegment> finalSegment() {
     var newest = newest();
     return read(FOLDER + newest + FINAL, FinalSegment.class).filter(it -> !hasResumed(newest));
   }
 
   /**
-   * Shuts the former cluster out, unless it has resumed since a final segment. It can be repeated.
+   * Records a promotion, which bars the former cluster from accepting writes, unless that cluster
+   * has resumed since it declared the final segment {@code end}. This method can safely be called
+   * again.
    *
-   * @param standby the id of the standby that takes over
-   * @return whether that segment is still the end and now stays so, and no other standby was first
+   * @param standby the ID of the standby that takes over
+   * @return true if {@code end} is still the valid final segment and will now remain so, and no
+   *     other standby was promoted first
    */
   public boolean promote(FinalSegment end, String standby) {
     if (!isStillTheEnd(end)) {
@@ -98,31 +126,42 @@ public record ArchivedStops(Archive archive) {
     createPromotion(id);
     var claim = claimOf(standby).filter(Claim::isOwn);
     var hasWon = isStillTheEnd(end);
-    // The order of these reads matters: a command that shares the promotion takes the opposite one.
+    // The final segment must be checked before the ".shared" object. A command that shares this
+    // promotion uses the opposite order: it creates that object first, and then checks the final
+    // segment. So if the object is missing here, that command will fail its check too.
     if (!hasWon && claim.equals(Optional.of(new Claim(id, true))) && !isShared(id)) {
       revokePromotion();
     }
     return hasWon && claim.isPresent();
   }
 
-  /** Lets each node of the former cluster refuse writes, as soon as it notices. */
+  /**
+   * Records a promotion without requiring a final segment. Each node of the former cluster starts
+   * to reject writes as soon as it finds the promotion in the archive.
+   */
   public void promoteByForce(String standby) {
     createPromotion(newPromotionId(standby));
   }
 
-  /** Like the other method, for a promotion that has been decided without this step. */
+  /**
+   * Records a forced promotion like {@link #promoteByForce(String)}, but under the promotion ID of
+   * an existing takeover. This is needed if the takeover was decided while its promotion could not
+   * be written to the archive.
+   */
   public void promoteByForce(Takeover takeover) {
     createPromotion(takeover.promotion());
   }
 
-  /** How often {@code ctl open --force} has run. */
+  /** Returns the number of times that {@code ctl open --force} has been run. */
   public long reopenings() {
     return OperatorNotes.ofReopenings(archive).count();
   }
 
   /**
-   * Never throws. A takeover is void only if an object says so, because the operator deletes the
-   * former archive after a successful failover.
+   * Checks whether a takeover is still valid. The result is {@link Standing#VOID} only if an object
+   * in the archive proves that the takeover is invalid. Missing objects prove nothing, because an
+   * operator deletes the former archive after a successful failover. If the archive cannot be read,
+   * this method returns {@link Standing#UNKNOWN} instead of throwing.
    */
   public Standing standingOf(Takeover takeover) {
     try {
@@ -130,7 +169,9 @@ public record ArchivedStops(Archive archive) {
       if (isRevoked(takeover.promotion()) || isOverridden.isPresent()) {
         return Standing.VOID;
       } else if (promotion().equals(Optional.of(takeover.promotion()))) {
-        return Standing.HOLDS; // No node opens then, even if a late `ctl open` has resumed.
+        // While the promotion is recorded, no node opens, even if a late `ctl open` has marked the
+        // stop as resumed.
+        return Standing.HOLDS;
       }
       var hasResumed = takeover.stop().filter(this::hasResumedSince).isPresent();
       return hasResumed || isReopenedAfter(takeover) ? Standing.VOID : Standing.UNKNOWN;
@@ -151,7 +192,10 @@ public record ArchivedStops(Archive archive) {
         .isPresent();
   }
 
-  /** Returns empty if no standby has taken over, or if the promotion is being revoked. */
+  /**
+   * Returns the promotion that is recorded in the archive, and whether it belongs to the given
+   * standby. Returns empty if no standby has taken over, or if the promotion is being revoked.
+   */
   public Optional<Claim> claimOf(String standby) {
     return promotion()
         .filter(id -> !isRevoked(id))
@@ -159,8 +203,9 @@ public record ArchivedStops(Archive archive) {
   }
 
   /**
-   * Whether the location has an archive, however damaged. A promotion in an empty location, such as
-   * the mount point of a missing volume, would shut nobody out.
+   * Returns true if the location contains an archive, even a damaged archive. A promotion that is
+   * written to an empty location, such as the mount point of a missing volume, would never be seen
+   * by the former cluster.
    */
   public boolean hasArchive() {
     return archive.hasBegun(1)
@@ -203,14 +248,21 @@ public record ArchivedStops(Archive archive) {
     return archive.has(nameOf(promotion, SHARED));
   }
 
-  /** The ID comes from an object that may be corrupt, and must still give a valid name. */
+  /**
+   * Returns the name of an object that belongs to a promotion. Unexpected characters in the
+   * promotion ID are replaced, because the ID may have been read from a corrupt object and must
+   * still produce a valid name.
+   */
   private static String nameOf(String promotion, String suffix) {
     return FOLDER + promotion.replaceAll("[^\\w.-]", "_") + suffix;
   }
 
-  // For the cluster.
+  // Methods that the archived cluster calls.
 
-  /** Empty if another node has begun a stop at the same moment. */
+  /**
+   * Starts a new stop by creating its object. Returns empty if another node has started a stop at
+   * the same moment.
+   */
   Optional<CloseAttempt> begin(List<PeerId> peers) {
     var stop = new CloseAttempt(newest() + 1, UUID.randomUUID().toString(), peers);
     var isCreated = archive.store().create(FOLDER + stop.number(), RecordJson.write(stop));
@@ -224,17 +276,23 @@ public record ArchivedStops(Archive archive) {
     }
   }
 
-  /** False if the location was changed or emptied, or is not mounted. */
+  /**
+   * Returns true if the archive contains the object of this stop. The object is missing if the
+   * location was changed or emptied, or is not mounted.
+   */
   boolean has(CloseAttempt stop) {
     return read(FOLDER + stop.number(), CloseAttempt.class).equals(Optional.of(stop));
   }
 
-  /** The number of the newest stop; 0 if there is none. */
+  /** Returns the number of the newest stop, or 0 if there is no stop. */
   long newest() {
     return NewestSegment.lastExisting(number -> archive.has(FOLDER + number), 0);
   }
 
-  /** Voids the final segment of a stop, also if that is declared only later. */
+  /**
+   * Marks a stop as resumed. This invalidates the stop's final segment, even if that segment is
+   * declared only after this call.
+   */
   void resume(long stop) {
     mark(FOLDER + stop + RESUMED);
   }
@@ -244,38 +302,57 @@ public record ArchivedStops(Archive archive) {
   }
 
   /**
-   * Whether the nodes that this stop has closed may accept writes again. If so, {@link #promote}
-   * can never succeed with its final segment: the stop had been resumed before this method found no
-   * promotion, and a later promotion checks for that after it has created its own object.
+   * Returns true if the nodes that this stop has closed may accept writes again.
+   *
+   * <p>If the result is true, {@link #promote} can never succeed with the stop's final segment. The
+   * stop was already marked as resumed when this method found no promotion, and any later promotion
+   * checks for that mark after it has created its own object.
    */
   boolean hasEnded(CloseAttempt stop) {
     return hasResumedSince(stop.number()) && promotion().isEmpty();
   }
 
-  /** A node that was down may have missed a later stop, which an operator has ended. */
+  /**
+   * Returns true if the given stop or any later stop has been resumed. Later stops count because a
+   * node that was down may have missed a later stop, which an operator has since resumed.
+   */
   private boolean hasResumedSince(long stop) {
     return LongStream.iterate(stop, number -> archive.has(FOLDER + number), number -> number + 1)
         .anyMatch(this::hasResumed);
   }
 
-  /** The id of the promotion; empty if no standby has taken over. */
+  /**
+   * Returns the ID of the promotion that is recorded in the archive, or empty if no standby has
+   * taken over.
+   */
   Optional<String> promotion() {
     return archive.store().get(PROMOTED).map(id -> new String(id, UTF_8));
   }
 
-  /** Like {@link #resume}, for nodes that have opened without looking for a promotion. */
+  /**
+   * Marks a stop as {@linkplain #resume resumed}, and also records that a node has opened without
+   * checking for a promotion. A node does that if it starts with {@code archive.final-segment =
+   * off}.
+   */
   void override(long stop) {
     mark(FOLDER + stop + OVERRIDDEN);
     resume(stop);
   }
 
-  /** Voids each takeover so far, also one that could not write its promotion to the archive. */
+  /**
+   * Invalidates all takeovers so far, including any takeover whose promotion could not be written
+   * to the archive. {@code ctl open --force} calls this method.
+   */
   void abandonPromotions() {
     OperatorNotes.ofReopenings(archive).add();
     revokePromotion();
   }
 
-  /** Leaves a trace, because a missing mount also lacks the object {@code promoted}. */
+  /**
+   * Revokes the recorded promotion, if there is one. A ".revoked" object is created before the
+   * object {@code promoted} is deleted. The nodes need that positive evidence, because {@code
+   * promoted} also appears to be missing when the location is not mounted.
+   */
   void revokePromotion() {
     var promotion = promotion();
     if (promotion.isPresent()) {
@@ -288,7 +365,10 @@ public record ArchivedStops(Archive archive) {
     return archive.has(nameOf(promotion, REVOKED));
   }
 
-  /** Only the existence of such an object counts. */
+  /**
+   * Creates a flag object unless it already exists. Only the existence of such an object matters,
+   * not its content.
+   */
   private void mark(String object) {
     if (!archive.has(object)) {
       archive.store().create(object, "yes".getBytes(UTF_8));

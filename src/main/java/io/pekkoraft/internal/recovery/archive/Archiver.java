@@ -21,70 +21,86 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uploads committed writes for point-in-time recovery. Each node has one instance, which runs a
- * <em>round</em> once per {@code archive.interval}. The node that leads the first event group is
- * <em>the archiver</em>: it uploads a segment with the new writes. The other nodes only check that
- * they can read the catalog of that segment.
+ * Uploads committed writes to the archive, which is the continuous backup for point-in-time
+ * recovery. Each node has one instance of this class, which runs a <em>round</em> once per {@code
+ * archive.interval}. The node that leads the first event group (Raft group of the event store) is
+ * <em>the archiver</em>, and uploads a segment with the new writes in each round. The other nodes
+ * only check that they can read the catalog of that segment.
  *
- * <p>A <em>segment</em> is one uploaded object. It begins with a {@link ArchiveCatalog}, the table
- * of contents of the whole archive, whose {@link ArchiveInventory} lists the base backups and the
- * gaps. A {@link ArchiveGeneration} is a period in which one node writes to a folder of its own.
- * Like a term in Raft, a newer one shuts out a deposed archiver. A <em>refusal</em> is an error
- * which says that the cluster must not write to this location. A {@link BackupChain} is a base
- * backup with the segments that continue it.
+ * <p>The comments in this class use the following terms:
+ *
+ * <ul>
+ *   <li>A <em>segment</em> is one uploaded object with batches of writes.
+ *   <li>The <em>catalog</em> ({@link ArchiveCatalog}) at the start of each segment is the table of
+ *       contents of the whole archive. Its <em>inventory</em> ({@link ArchiveInventory}) lists the
+ *       base backups and the gaps. A base backup and the segments that continue it form a {@link
+ *       BackupChain}.
+ *   <li>An <em>archive generation</em> ({@link ArchiveGeneration}) is a period in which one node
+ *       writes to its own folder. Like a term in Raft, a newer generation fences off a deposed
+ *       archiver.
+ *   <li>The <em>backlog</em> consists of the batches that a node keeps until they are archived.
+ *   <li>A <em>refusal</em> is an error which indicates that the cluster must not write to the
+ *       configured location, for example because the location belongs to another cluster.
+ * </ul>
  *
  * <p>A successful upload does not prove that a restore will find the writes. The object may be
- * damaged, or another node may have become the archiver, and continued from the segment before. So
- * a round of the archiver has five steps:
+ * corrupt, or another node may have become the archiver and continued from the previous segment. A
+ * round on the archiver therefore has five steps:
  *
  * <ol>
- *   <li>Make sure that it has a {@link ArchiveGeneration} to write to. A new one needs the {@link
- *       OwnershipCheck}.
+ *   <li>Make sure that this node has an archive generation to write to. Starting a new generation
+ *       requires passing the {@link OwnershipCheck}.
  *   <li>Upload the next segment, which the {@link UploadPlanner} provides.
- *   <li>Read the segment back, and check that it continues the previous one.
- *   <li>Check that no newer generation has begun.
- *   <li><em>Confirm</em> the segment: record it on the local disk, show its time as restorable, and
- *       delete its batches from this node's backlog of unarchived writes.
+ *   <li>Read the segment back, and check that it continues the previous segment.
+ *   <li>Check that no newer generation has started.
+ *   <li><em>Confirm</em> the segment: record its ID on the local disk, report its time as
+ *       restorable, and delete its batches from this node's backlog.
  * </ol>
  *
- * <p>Example: segment 41 ends with batch 900, and the group has since committed 30 more. At
- * 12:00:05, the archiver uploads batches 901 to 930 as segment 42, and confirms it. Its status now
- * says that 12:00:05 is restorable. The other nodes confirm segment 42 in their next round. If the
- * archiver crashes during the upload instead, they still have the 30 batches, and the next leader
- * uploads them.
+ * <p>For example, segment 41 ends with batch 900, and the group has since committed 30 more
+ * batches. At 12:00:05, the archiver uploads batches 901 to 930 as segment 42 and confirms it. Its
+ * status now shows that 12:00:05 is restorable. The other nodes confirm segment 42 in their next
+ * round. If the archiver crashes during the upload instead, the other nodes still have the 30
+ * batches, and the next leader uploads them.
  *
- * <p>A round passes through the {@link State}s, each of which waits for one answer of the cluster.
- * Other threads read the immutable {@link ArchiverStatus}, and their requests go through the job's
- * mailbox. So all methods but {@link #step} and {@link #open} are thread-safe, and none of them
- * waits.
+ * <p>A round passes through the {@link State}s, in each of which it waits for one response from the
+ * cluster. Other threads read the immutable {@link ArchiverStatus}, and their requests are executed
+ * through the job's mailbox. All methods except {@link #step} and {@link #open} are therefore
+ * thread-safe, and they do not wait for a round.
  */
 final class Archiver implements BackgroundJob {
   /**
-   * {@code ctl claim-archive} overrides the ownership check for this long. Without the limit, an
-   * unused override could later hide a real fault, such as a missing mount.
+   * How long an override of the ownership check by {@code ctl claim-archive} remains in effect.
+   * Without this limit, an unused override could later hide a real fault, such as a missing mount.
    */
   private static final Duration OVERRIDE_DURATION = Duration.ofSeconds(20);
 
   /**
-   * How long the other nodes warn of reported damage. They need a limit, because the archiver does
-   * not tell them if it finds the object intact.
+   * How long a node that is not the archiver shows a warning about reported damage. A time limit is
+   * needed because the archiver does not notify the other nodes if it finds the object intact.
    */
   private static final Duration DAMAGE_WARNING_DURATION = Duration.ofHours(1);
 
   private enum State {
-    /** Between two rounds. */
+    /** Waiting for the next round to become due. */
     WAITING,
 
-    /** For the {@link #reports} of the other nodes. */
+    /** Waiting for the {@link #reports} of the other nodes. */
     ASKING_NODES,
 
-    /** For the {@link #evidence} that decides whether a generation may begin. */
+    /**
+     * Waiting for the {@link #evidence} from which the ownership check decides whether this node
+     * may start an archive generation.
+     */
     CHECKING_OWNERSHIP,
 
-    /** For the {@link #evidence} as of the new generation's marker. */
+    /**
+     * Waiting for the {@link #evidence} that is collected again after the marker object of the new
+     * archive generation has been created.
+     */
     BEGINNING_GENERATION,
 
-    /** For the {@link #content} of the next segment. */
+    /** Waiting for the {@link #content} of the next segment. */
     FETCHING
   }
 
@@ -98,71 +114,112 @@ final class Archiver implements BackgroundJob {
   private final OwnershipCheck ownershipCheck;
   private final UploadPlanner uploads;
 
-  /** Measures the time by which backups age. Counting it twice would expire them early. */
+  /**
+   * Measures the time by which base backups age. Only one node may add a given period to the
+   * catalog, because counting a period twice would make backups expire early.
+   */
   private final ElapsedTime elapsed;
 
   private State state = State.WAITING;
 
-  // What the states wait for.
+  // The results that the states of a round wait for.
   private CompletableFuture<List<ArchiveReport>> reports = new CompletableFuture<>();
   private CompletableFuture<OwnershipCheck.Evidence> evidence = new CompletableFuture<>();
   private CompletableFuture<UploadPlanner.Content> content = new CompletableFuture<>();
 
-  /** The generation of {@link State#BEGINNING_GENERATION}. */
+  /**
+   * The archive generation whose marker object this node has just created. It is used in the state
+   * {@link State#BEGINNING_GENERATION}.
+   */
   private Optional<ArchiveGeneration> begun = Optional.empty();
 
-  /** Present from a passed ownership check until this node finds that it may no longer write. */
+  /**
+   * The archive generation that this node is writing. It is present from a successful ownership
+   * check until the node ends the generation or finds that it may no longer write.
+   */
   private Optional<OwnGeneration> ownGeneration = Optional.empty();
 
-  /** Whether the first round has looked for the segment that this node saw before its start. */
+  /**
+   * True once a round has tried to load the catalog of the last segment that this node saw before
+   * it started.
+   */
   private boolean hasLoadedLastSeen;
 
-  /** When an operator has overridden the ownership check. Cleared when the archive advances. */
+  /**
+   * The monotonic time at which an operator overrode the ownership check. It is cleared when this
+   * node confirms a segment.
+   */
   private OptionalLong overriddenNanos = OptionalLong.empty();
 
-  /** Whether {@link #hurry} was called since the archive last advanced. */
+  /**
+   * True if {@link #hurry} or {@link #catchUp} has been called since this node last confirmed a
+   * segment.
+   */
   private boolean isUrgent;
 
-  /** The results of {@link #catchUp} that need a round which has not begun yet. */
+  /**
+   * The futures returned by {@link #catchUp} that are waiting for a round that has not started yet.
+   */
   private final List<CompletableFuture<ArchiveCatalog>> awaitingNextRound = new ArrayList<>();
 
-  /** Those that the current round serves. */
+  /** The futures returned by {@link #catchUp} that are waiting for the current round. */
   private final List<CompletableFuture<ArchiveCatalog>> awaitingThisRound = new ArrayList<>();
 
-  /** Null until {@link #open} has succeeded. */
+  /**
+   * This node's durable record of the last segment that it has confirmed. Null until {@link #open}
+   * has succeeded.
+   */
   private volatile @Nullable LastSeenSegment lastSeen;
 
-  /** Replaced only by a step. */
+  /** The status that is published to other threads. Only the job's own steps replace it. */
   private volatile ArchiverStatus status;
 
-  /** The last report of damage that is not checked yet; null if there is none. */
+  /**
+   * The most recent report of a damaged object that has not been checked yet, or null if there is
+   * no such report.
+   */
   private final AtomicReference<DamageReport> damageReport = new AtomicReference<>();
 
   private record DamageReport(ArchiveDamage damage, long nanos) {}
 
-  /** A request of {@link #update}, and its result. */
+  /**
+   * A change to the inventory that was requested with {@link #update}, and the future that
+   * completes when a confirmed segment contains the change.
+   */
   private record Change(UnaryOperator<ArchiveInventory> edit, CompletableFuture<Void> recorded) {}
 
-  /** The generation that this node writes, and how far it has come. */
+  /**
+   * The archive generation that this node is writing, and the node's progress in that generation.
+   */
   private static final class OwnGeneration {
     final ArchiveGeneration generation;
 
-    /** The catalog that the next segment continues. At first, that of an earlier generation. */
+    /**
+     * The catalog from which the next segment continues. Until the first segment of this generation
+     * is confirmed, this is the catalog of an earlier generation, or the empty catalog of a new
+     * archive.
+     */
     ArchiveCatalog catalog;
 
     /**
-     * An upload that has begun, and is not confirmed. A request that has timed out may still reach
-     * the server. So the next round repeats the same bytes, and a name never has two contents.
+     * The upload that has been started but not confirmed, if any. A request that has timed out may
+     * still reach the server, so the next round retries with exactly the same bytes. This ensures
+     * that an object name never has two different contents.
      */
     Optional<UploadPlanner.Upload> unconfirmed = Optional.empty();
 
-    /** The changes that no confirmed segment has yet, the oldest first. */
+    /** The inventory changes that are not yet part of a confirmed segment, oldest first. */
     final List<Change> changes = new ArrayList<>();
 
-    /** How many of them the segment has that is being fetched or uploaded. */
+    /**
+     * The number of elements at the start of {@link #changes} that are included in the segment that
+     * is being fetched or uploaded.
+     */
     int plannedChanges;
 
-    /** Whether the next generation should begin as soon as the changes are recorded. */
+    /**
+     * True if the next archive generation should start as soon as all pending changes are recorded.
+     */
     boolean isEnding;
 
     OwnGeneration(ArchiveGeneration generation, ArchiveCatalog catalog) {
@@ -174,7 +231,10 @@ final class Archiver implements BackgroundJob {
       return !catalog.generations().isEmpty() && catalog.generation().equals(generation);
     }
 
-    /** Returns the catalog with all changes so far, for the next segment. */
+    /**
+     * Returns the catalog with all pending changes applied, as the basis of the next segment, and
+     * records how many changes it includes.
+     */
     ArchiveCatalog planChanges() {
       var inventory = catalog.inventory();
       for (var change : changes) {
@@ -192,10 +252,10 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * The clocks, randomness and sizes that a simulation replaces.
+   * The clocks, the source of random IDs and the segment size, which a simulation replaces.
    *
-   * @param newArchiverId returns a random {@link ArchiveGeneration#archiverId}
-   * @param segmentBytes a segment ends at about this size before compression
+   * @param newArchiverId a function that returns a random {@link ArchiveGeneration#archiverId}
+   * @param segmentBytes the approximate maximum size of a segment in bytes, before compression
    */
   record Environment(
       ClusterClock clock,
@@ -204,9 +264,14 @@ final class Archiver implements BackgroundJob {
       int segmentBytes) {}
 
   /**
-   * @param readLastSeen reads the record of this node from its disk, and may fail
-   * @param mailbox runs a request between two steps, and then a step
-   * @param onNewGeneration is called when this node has confirmed the first segment of a generation
+   * Creates the archiver job of one node.
+   *
+   * @param readLastSeen a function that reads this node's record of its last confirmed segment from
+   *     disk. It may throw
+   * @param mailbox an executor that runs a request between two steps of this job, and then triggers
+   *     a step
+   * @param onNewGeneration a callback that runs when this node has confirmed the first segment of
+   *     an archive generation that it is writing
    */
   Archiver(
       Archive archive,
@@ -231,7 +296,11 @@ final class Archiver implements BackgroundJob {
     this.status = ArchiverStatus.atStart(nanoTime.getAsLong());
   }
 
-  /** A failure ends the round, and says why the archive does not advance. The next tries again. */
+  /**
+   * Runs the next step of the current round, or starts a round if one is due. An exception aborts
+   * the round and is recorded as the reason why the archive is not advancing. The next round tries
+   * again.
+   */
   @Override
   public Next step() {
     try {
@@ -262,14 +331,20 @@ final class Archiver implements BackgroundJob {
     return enter(State.ASKING_NODES, reports);
   }
 
-  /** Reads this node's record, unless that is done. Until then, the node gives no report. */
+  /**
+   * Reads this node's record of its last confirmed segment from disk, unless the record has already
+   * been read. Until then, {@link #report} returns empty.
+   */
   void open() {
     if (lastSeen == null) {
       lastSeen = readLastSeen.get();
     }
   }
 
-  /** Lets a restarted node show the restorable range before the archive advances again. */
+  /**
+   * Loads the catalog of the last segment that this node confirmed before it started. This lets a
+   * restarted node show the restorable time range before the archive advances again.
+   */
   private void loadLastSeenOnce() {
     if (!hasLoadedLastSeen) {
       lastSeen
@@ -287,7 +362,8 @@ final class Archiver implements BackgroundJob {
       followArchiver(all);
       return endRound();
     }
-    // While a new location is rolled out, some nodes still report on the old one.
+    // Ignore reports about other locations, because some nodes still use the old location while a
+    // new location is being rolled out.
     var others = all.stream().filter(it -> it.location().equals(lastSeen.location())).toList();
     if (ownGeneration.filter(it -> canContinue(it, others)).isPresent()) {
       return appendSegment(ownGeneration.get());
@@ -297,13 +373,19 @@ final class Archiver implements BackgroundJob {
     return enter(State.CHECKING_OWNERSHIP, evidence);
   }
 
-  /** After a refusal, each round fails with it until the archive advances. */
+  /**
+   * Finishes a round in which no error occurred. If an earlier round met a refusal and no segment
+   * has been confirmed since, this round also counts as failed with that refusal.
+   */
   private Next endRound() {
     status = status.withProblem(Optional.empty());
     return endRound(status.refusal().map(Throwable.class::cast));
   }
 
-  /** Only the archiver's own failure is for the other nodes to show. */
+  /**
+   * Finishes a round that has failed. The error is included in the reports to the other nodes only
+   * if this node is the archiver, because the other nodes show a reported problem as their own.
+   */
   private Next fail(Throwable error) {
     var problem =
         new ArchiveReport.Problem(ExceptionCauses.reasonOf(error), Archive.isRefusal(error));
@@ -316,7 +398,7 @@ final class Archiver implements BackgroundJob {
 
   private Next endRound(Optional<Throwable> error) {
     state = State.WAITING;
-    content = new CompletableFuture<>(); // Frees the writes.
+    content = new CompletableFuture<>(); // Release the memory of the fetched writes.
     var next = schedule.end(error);
     for (var result : awaitingThisRound) {
       result.completeExceptionally(
@@ -326,9 +408,13 @@ final class Archiver implements BackgroundJob {
     return next;
   }
 
-  // Step 1.
+  // Step 1 of a round: obtain an archive generation to write to.
 
-  /** Whether this node's last object still exists, and no node has seen a later segment. */
+  /**
+   * Returns true if this node can keep writing to its archive generation. That requires that the
+   * generation is not ready to end, that the last object which this node wrote still exists, and
+   * that no other node has seen a later segment.
+   */
   private boolean canContinue(OwnGeneration own, List<ArchiveReport> others) {
     if (own.isEnding && own.changes.isEmpty()) {
       return false;
@@ -343,10 +429,11 @@ final class Archiver implements BackgroundJob {
   private Next tryBeginGeneration(OwnershipCheck.Evidence found) {
     begun = ownershipCheck.tryBeginGeneration(found, isOverridden(), isUrgent);
     if (begun.isEmpty()) {
-      elapsed.take(); // Discards the time, because another archiver may have counted it.
+      elapsed.take(); // Discard the elapsed time, because another archiver may have counted it.
       return endRound();
     }
-    // The previous archiver could confirm segments until the marker existed, so search again.
+    // Search for the newest segment again, because the previous archiver could still confirm
+    // segments until the new marker object existed.
     evidence = ownershipCheck.collectAgain(found);
     return enter(State.BEGINNING_GENERATION, evidence);
   }
@@ -358,7 +445,7 @@ final class Archiver implements BackgroundJob {
     ownGeneration = Optional.of(own);
     status = status.withArchiverId(own.generation.archiverId());
     if (!status.confirmed().equals(Optional.of(own.catalog))) {
-      elapsed.take(); // As above.
+      elapsed.take(); // Discard the elapsed time, because another archiver may have counted it.
     }
     return appendSegment(own);
   }
@@ -369,7 +456,7 @@ final class Archiver implements BackgroundJob {
     ownGeneration = Optional.empty();
   }
 
-  // Steps 2 to 5.
+  // Steps 2 to 5 of a round: upload, verify and confirm a segment.
 
   private Next appendSegment(OwnGeneration own) {
     if (own.unconfirmed.isPresent()) {
@@ -379,7 +466,11 @@ final class Archiver implements BackgroundJob {
     return enter(State.FETCHING, content);
   }
 
-  /** If the archive is not this cluster's history, the next round repeats the ownership check. */
+  /**
+   * Builds and uploads the segment after its content has been fetched. If the archive turns out not
+   * to match this cluster's history, this node ends its archive generation, so that the next round
+   * repeats the ownership check.
+   */
   private Next onFetched() {
     var own = ownGeneration.orElseThrow();
     UploadPlanner.Upload upload;
@@ -404,7 +495,7 @@ final class Archiver implements BackgroundJob {
     }
     var damage = Archive.damageOf(() -> readBack(upload.catalog(), own.catalog));
     if (damage.isPresent()) {
-      endGeneration(); // No object is replaced, so the next attempt needs a new folder.
+      endGeneration(); // Objects are never replaced, so the next attempt needs a new folder.
       throw damage.get();
     }
     if (!archive.isNewest(own.generation)) {
@@ -423,8 +514,10 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * @param isComplete whether the archive has all writes from before the round. If not, the next
-   *     round follows at once
+   * Finishes a round that has confirmed a segment.
+   *
+   * @param isComplete true if the archive now contains all writes from before the round. If false,
+   *     the next round starts immediately
    */
   private Next endRoundAfter(OwnGeneration own, boolean isComplete) {
     if (isComplete) {
@@ -439,7 +532,10 @@ final class Archiver implements BackgroundJob {
     return endRound();
   }
 
-  /** Downloads the new segment, and checks that it continues the last one, as a restore does. */
+  /**
+   * Downloads the new segment, and checks that it continues the previous segment in the same way as
+   * a restore would.
+   */
   private void readBack(ArchiveCatalog written, ArchiveCatalog before) {
     var object = written.segmentId().object();
     var stored = archive.segment(object);
@@ -454,8 +550,10 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Step 5, which each node takes. The record on disk comes first: without it, a restarted node
-   * could take a lost archive for a new one, although the backlog is already gone.
+   * Confirms a segment. This is step 5 of a round, which the other nodes also perform. The
+   * segment's ID is recorded on disk before the backlog is trimmed. Without that record, a
+   * restarted node could mistake a lost archive for a new archive, although the backlog is already
+   * gone.
    */
   private void confirm(ArchiveCatalog catalog) {
     lastSeen.advanceTo(catalog.segmentId());
@@ -467,15 +565,18 @@ final class Archiver implements BackgroundJob {
     cluster.trimBacklog(catalog.positions());
   }
 
-  // A round of the other nodes.
+  // A round on a node that is not the archiver.
 
-  /** Confirms the archiver's newest segment, and throws its problem, so that all nodes show it. */
+  /**
+   * Confirms the newest segment that the archiver reports. If the archiver reports a problem, this
+   * method throws it, so that the status of every node shows the problem.
+   */
   private void followArchiver(List<ArchiveReport> all) {
     var written = ArchiveReport.newestSeen(all.stream().filter(ArchiveReport::isWriting).toList());
     if (written.filter(this::needsConfirmation).isPresent()) {
       var object = written.get().object();
       confirm(archive.catalogIfIntact(object).orElseThrow(() -> notVisibleHere(object)));
-      elapsed.take(); // Discards the time, because the archiver has counted it.
+      elapsed.take(); // Discard the elapsed time, because the archiver has counted it.
     }
     var failed = all.stream().flatMap(it -> it.problem().stream()).findFirst();
     if (failed.isPresent()) {
@@ -485,7 +586,11 @@ final class Archiver implements BackgroundJob {
     }
   }
 
-  /** False for the confirmed segment, and for an older one that a deposed archiver reports. */
+  /**
+   * Returns true if this node should confirm a segment that an archiver has reported. Returns false
+   * if the segment is already confirmed, or if it is older than the last confirmed segment, as in a
+   * report from a deposed archiver.
+   */
   private boolean needsConfirmation(SegmentId written) {
     return lastSeen.segmentId().map(seen -> seen.compareTo(written) <= 0).orElse(true)
         && !status.confirmed().map(ArchiveCatalog::segmentId).equals(Optional.of(written));
@@ -499,18 +604,20 @@ final class Archiver implements BackgroundJob {
             + " the same location.");
   }
 
-  // Requests of the background tasks.
+  // Requests from the background tasks.
 
   private <T> CompletableFuture<T> request(Supplier<CompletableFuture<T>> action) {
     return CompletableFuture.supplyAsync(action, mailbox).thenCompose(result -> result);
   }
 
   /**
-   * Changes the inventory, for example to add a base backup. A catalog is only stored with a
-   * segment, so this causes an extra round. The change outlasts rounds that fail.
+   * Changes the inventory in the catalog, for example to add a base backup. A catalog is stored
+   * only as part of a segment, so this method triggers an extra round. If that round fails, the
+   * change remains pending for the following rounds.
    *
-   * @param generation the generation in which the caller has found the reason for the change
-   * @return completes when a confirmed segment has the change; fails if the generation ends first
+   * @param generation the archive generation in which the caller found the reason for the change
+   * @return a future that completes when a confirmed segment contains the change, or fails if the
+   *     generation ends first
    */
   CompletableFuture<Void> update(
       ArchiveGeneration generation, UnaryOperator<ArchiveInventory> edit) {
@@ -523,7 +630,10 @@ final class Archiver implements BackgroundJob {
         });
   }
 
-  /** Ends when the changes that were requested so far are recorded or dropped. */
+  /**
+   * Returns a future that is done when the inventory changes requested so far have been either
+   * recorded or dropped. The future fails if a change was dropped.
+   */
   CompletableFuture<?> pendingChanges() {
     return request(
         () ->
@@ -533,7 +643,10 @@ final class Archiver implements BackgroundJob {
                     .toList()));
   }
 
-  /** Ends this node's generation, and runs a round in a new one. Returns as {@link #catchUp}. */
+  /**
+   * Ends this node's archive generation {@code after}, and runs a round in a new generation. The
+   * returned future behaves like the result of {@link #catchUp}.
+   */
   CompletableFuture<ArchiveCatalog> beginGeneration(ArchiveGeneration after) {
     return request(
         () -> {
@@ -542,7 +655,11 @@ final class Archiver implements BackgroundJob {
         });
   }
 
-  /** A background task can take hours, in which another node may become the archiver. */
+  /**
+   * Returns the state of the given archive generation, or throws a {@link CancellationException} if
+   * this node is no longer writing it. A background task can run for hours, and another node may
+   * become the archiver during that time.
+   */
   private OwnGeneration own(ArchiveGeneration generation) {
     return ownGeneration
         .filter(it -> it.generation.equals(generation))
@@ -550,9 +667,10 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Returns the confirmed catalog.
+   * Checks that this node is still writing the given archive generation, and returns the catalog of
+   * the last confirmed segment.
    *
-   * @throws CancellationException unless this node still writes the generation
+   * @throws CancellationException if this node is no longer writing the generation
    */
   ArchiveCatalog requireWriting(ArchiveGeneration generation) {
     return catalogIfWriting()
@@ -564,12 +682,14 @@ final class Archiver implements BackgroundJob {
     return new CancellationException("Another generation of the archive has begun.");
   }
 
-  // Requests of operators, and of nodes that stop.
+  // Requests from operators and from nodes that are shutting down.
 
   /**
-   * Records in the catalog that a base backup is due, so that the request survives a restart.
+   * Records in the catalog that a base backup has been requested, so that the request survives a
+   * restart.
    *
-   * @return false unless this node is the archiver, and its last round has succeeded
+   * @return a future that completes with true when the request is recorded, or with false if this
+   *     node is not the archiver or its last round failed
    */
   CompletableFuture<Boolean> requestBase() {
     var now = status;
@@ -581,7 +701,11 @@ final class Archiver implements BackgroundJob {
         .thenApply(recorded -> true);
   }
 
-  /** After a refusal, lets the next rounds write although the {@link OwnershipCheck} objects. */
+  /**
+   * Allows the next rounds to write to the archive despite an objection from the {@link
+   * OwnershipCheck}. This method has no effect unless a round has met a refusal, and the override
+   * expires after {@link #OVERRIDE_DURATION}.
+   */
   void overrideOwnershipCheck() {
     mailbox.execute(
         () -> {
@@ -597,8 +721,9 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Begins a round at once, in which the ownership check skips its wait. A node that stops needs a
-   * last upload.
+   * Starts a round as soon as possible. In that round, the ownership check skips the period in
+   * which it normally watches for another active archiver. This method is used when a node that is
+   * shutting down needs a last upload.
    */
   void hurry() {
     mailbox.execute(
@@ -609,10 +734,12 @@ final class Archiver implements BackgroundJob {
   }
 
   /**
-   * Like {@link #hurry}. If another node is the archiver, the round also asks it to hurry.
+   * Starts a round as soon as possible, like {@link #hurry}, and returns its outcome. If another
+   * node is the archiver, the round also asks that node to start a round.
    *
-   * @return a confirmed catalog whose segments have all writes that were acknowledged before this
-   *     call. It fails at the end of a round that has failed, or in which this node has not written
+   * @return a future with a confirmed catalog whose segments contain all writes that were
+   *     acknowledged before this call. The future fails if the round fails, or if this node does
+   *     not write a segment in that round
    */
   CompletableFuture<ArchiveCatalog> catchUp() {
     return request(
@@ -629,12 +756,19 @@ final class Archiver implements BackgroundJob {
     return result;
   }
 
-  /** Keeps damage that an operator's read has found, until the {@link ArchiveScrub} checks it. */
+  /**
+   * Stores a report of a damaged object from an operator's command until the {@link ArchiveScrub}
+   * has checked the object.
+   */
   void reportDamage(ArchiveDamage damage) {
     damageReport.set(new DamageReport(damage, nanoTime.getAsLong()));
   }
 
-  /** The last reported damage, as long as the catalog counts on the damaged object. */
+  /**
+   * Returns the most recently reported damage, provided that a {@link BackupChain} in the catalog
+   * still depends on the damaged object. On a node that is not the archiver, the report expires
+   * after {@link #DAMAGE_WARNING_DURATION}.
+   */
   Optional<ArchiveDamage> reportedDamage() {
     var now = status;
     return Optional.ofNullable(damageReport.get())
@@ -646,38 +780,56 @@ final class Archiver implements BackgroundJob {
         .filter(it -> now.confirmed().filter(it::affectsAnyChainOf).isPresent());
   }
 
-  /** Forgets damage that has been checked, unless other damage was reported meanwhile. */
+  /**
+   * Removes a damage report after it has been checked. A different report that has arrived in the
+   * meantime is kept.
+   */
   void dismiss(ArchiveDamage checked) {
     damageReport.updateAndGet(it -> it != null && it.damage().equals(checked) ? null : it);
   }
 
-  // What this node knows.
+  // Queries about this node's view of the archive.
 
   ArchiverStatus status() {
     return status;
   }
 
-  /** The confirmed catalog, if this node is the archiver and has written it. */
+  /**
+   * Returns the catalog of the last confirmed segment if this node is the archiver and has written
+   * that segment, or empty otherwise.
+   */
   Optional<ArchiveCatalog> catalogIfWriting() {
     return status.catalogIfWriting();
   }
 
-  /** Whether a round has found that the cluster must not write to the location. */
+  /**
+   * Returns true if a round has found that the cluster must not write to the archive location, and
+   * no segment has been confirmed since.
+   */
   boolean isRefused() {
     return status.refusal().isPresent();
   }
 
-  /** The time since this node has last confirmed a segment, or else since its start. */
+  /**
+   * Returns the time since this node last confirmed a segment, or since the node started if it has
+   * not confirmed a segment yet.
+   */
   Duration timeSinceProgress() {
     return Duration.ofNanos(nanoTime.getAsLong() - status.confirmedNanos());
   }
 
-  /** Whether this node has ever confirmed a segment at this location. May read its disk. */
+  /**
+   * Returns true if this node has ever confirmed a segment at the configured location. This method
+   * may block to read the node's disk.
+   */
   boolean hasSeenSegment() {
     return Optional.ofNullable(lastSeen).orElseGet(readLastSeen).segmentId().isPresent();
   }
 
-  /** Empty while the node starts. */
+  /**
+   * Returns this node's report for the other nodes. Returns empty while the node is starting and
+   * has not yet read its record of the last confirmed segment.
+   */
   Optional<ArchiveReport> report() {
     var now = status;
     return Optional.ofNullable(lastSeen)

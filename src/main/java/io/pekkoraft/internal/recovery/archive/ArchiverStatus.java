@@ -5,23 +5,25 @@ import io.pekkoraft.admin.backup.RestoreDrill;
 import java.util.Optional;
 
 /**
- * What the rounds of a node have found so far. A step can hang for minutes on the location, so the
- * {@link Archiver} publishes this immutable value for the threads that must not wait.
+ * An immutable snapshot of what a node's {@link Archiver} has found out about the archive (the
+ * continuous backup). A step of the archiver can block on the archive location for minutes, so the
+ * archiver publishes this value for threads that must not wait. A segment is <em>confirmed</em>
+ * when the node has successfully read it, or at least its catalog, from the location.
  *
- * @param confirmed the newest catalog that this node has read from the location. Empty before the
- *     first one, and whenever {@code refusal} is present
- * @param confirmedNanos the monotonic time at which the archive last advanced on this node, or at
+ * @param confirmed the catalog of the newest confirmed segment. Empty until this node has read a
+ *     catalog, and whenever {@code refusal} is present
+ * @param confirmedNanos the monotonic time at which this node last confirmed a new segment, or at
  *     which the node started
- * @param isWriting whether this node has uploaded the last confirmed segment, and has not lost its
- *     generation since
- * @param archiverId the id of the last generation that this process has begun. It stays after that
- *     generation has ended, as proof that this cluster wrote it
- * @param problem why this node's last attempt to write has failed; empty after a success, and on a
- *     node that is not the archiver
- * @param refusal why the cluster must not write to the location. It stays until the next segment is
- *     confirmed, whichever node leads meanwhile
- * @param lastDrill the newest result of a restore drill. It stays when the location is lost, so
- *     that the alert for a failed drill does not end
+ * @param isWriting true if this node uploaded the last confirmed segment and its {@link
+ *     ArchiveGeneration} has not ended since
+ * @param archiverId the ID of the last archive generation that this process has started. The ID is
+ *     kept after the generation has ended, as proof that this cluster wrote the generation
+ * @param problem the reason why this node's last attempt to write failed. Empty after a success,
+ *     and on a node that is not the archiver
+ * @param refusal the reason why the cluster must not write to the location. It is kept until the
+ *     next segment is confirmed, even if the leader changes in the meantime
+ * @param lastDrill the newest result of a restore drill (a test restore). It is kept if the
+ *     location is lost, so that the alert for a failed drill stays active
  */
 record ArchiverStatus(
     Optional<ArchiveCatalog> confirmed,

@@ -10,44 +10,50 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs the archiver's slow work, which may take hours, in another job than the uploads of segments.
- * A <em>run</em> takes the tasks one after the other, the most urgent first:
+ * Runs the slow maintenance work of the archive (the continuous backup). This work can take hours,
+ * so it runs in a separate job and does not delay the {@link Archiver}'s uploads of new writes.
+ * Each periodic <em>run</em> executes the following tasks in sequence, most urgent first:
  *
  * <ol>
- *   <li>{@link ArchiveScrub#checkReported} checks damage that an operator's command has found.
+ *   <li>{@link ArchiveScrub#checkReported} checks damage that an operator's command has reported.
  *   <li>{@link MissingObjectCheck} looks for deleted objects.
- *   <li>{@link DrillReportTask} takes the results of restore drills into the catalog.
+ *   <li>{@link DrillReportTask} copies the results of restore drills (test restores) into the
+ *       catalog.
  *   <li>{@link BaseBackupTask} takes a base backup.
- *   <li>{@link ArchiveExpiry} deletes what the retention no longer needs.
- *   <li>{@link ArchiveScrub#advance} reads a part of the archive to find bit rot.
+ *   <li>{@link ArchiveExpiry} deletes data that is no longer needed for the retention period.
+ *   <li>{@link ArchiveScrub#advance} reads a portion of the archive to find bit rot.
  * </ol>
  *
- * <p>A task reads from the {@link ArchiveCatalog} what is due, and stores its result there with
- * {@link Archiver#update}. So the next archiver continues after a failover. On the other nodes, the
- * tasks do nothing.
+ * <p>A task determines from the {@link ArchiveCatalog} which work is due, and stores its result in
+ * the catalog with {@link Archiver#update}. Another node can therefore continue the work after a
+ * failover. The tasks run only on the node that is currently the archiver.
  *
- * <p>If a task fails, the others still run, and the run then counts as failed. A task ends the run
- * quietly with a {@link CancellationException}, for example when this node is no longer the
- * archiver.
+ * <p>If a task fails, the remaining tasks still run, and the run then counts as failed. A task can
+ * abort the run without a failure by throwing a {@link CancellationException}, for example when
+ * this node is no longer the archiver.
  */
 final class BackgroundTasks implements BackgroundJob {
-  /** Finds out what is due. */
+  /** One kind of maintenance work, which decides from the catalog whether it is due. */
   interface Task {
     /**
-     * Returns the steps of the work, which may throw. If it is empty, nothing is due, and the task
-     * must not have changed the catalog.
+     * Returns a job that performs the work that is due, or empty if no work is due. The job's steps
+     * may throw. If the result is empty, this method must not have requested any change to the
+     * catalog.
      */
     Optional<BackgroundJob> begin(ArchiveCatalog catalog);
   }
 
   private enum State {
-    /** Between two runs. */
+    /** Waiting for the next run to become due. */
     WAITING,
 
-    /** A task takes its steps. */
+    /** Running the steps of a task's job. */
     WORKING,
 
-    /** For the catalog that has the results of that task. The next task must see them. */
+    /**
+     * Waiting until the catalog contains the results of the task that has just finished, because
+     * the next task must see those results.
+     */
     RECORDING
   }
 
@@ -57,19 +63,21 @@ final class BackgroundTasks implements BackgroundJob {
 
   private State state = State.WAITING;
 
-  /** The tasks that the run has not begun yet. */
+  /** The tasks that the current run has not started yet. */
   private final Deque<Task> remaining = new ArrayDeque<>();
 
-  /** Present in the state {@link State#WORKING}. */
+  /** The job of the current task. It is present in the state {@link State#WORKING}. */
   private Optional<BackgroundJob> work = Optional.empty();
 
   private CompletableFuture<?> recording = new CompletableFuture<>();
 
-  /** The first failure of the run. */
+  /** The first failure in the current run, if any. */
   private Optional<Throwable> failure = Optional.empty();
 
   /**
-   * @param throttle limits the reads and writes of base backups
+   * Creates the job with all of its tasks.
+   *
+   * @param throttle limits the rate at which base backups are written and the archive is verified
    */
   BackgroundTasks(
       Archive archive,

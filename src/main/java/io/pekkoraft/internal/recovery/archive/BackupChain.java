@@ -3,16 +3,18 @@ package io.pekkoraft.internal.recovery.archive;
 import java.util.Optional;
 
 /**
- * A base backup and the unbroken sequence of segments after it: all that can be restored from that
- * backup.
+ * A base backup (a full backup in the archive) together with the unbroken sequence of archive
+ * segments after it, which contain the subsequent writes. A chain describes everything that can be
+ * restored from that base backup.
  *
- * <p>Example: base backups were complete at segments 10 and 500. If the archive ends at 900, their
- * chains are 10 to 900, and 500 to 900. If segment 300 is lost, the first chain ends at 299, and
- * the times from 300 to 499 can't be restored.
+ * <p>For example, suppose that base backups were completed at segments 10 and 500. If the archive
+ * ends at segment 900, their chains cover segments 10 to 900 and 500 to 900. If segment 300 is then
+ * lost, the first chain ends at segment 299, and the times in segments 300 to 499 can no longer be
+ * restored.
  *
- * @param first see {@link BaseBackup#first}
- * @param last the position before the next gap, or else the end of the archive. Never before {@code
- *     first}
+ * @param first the earliest position that can be restored; see {@link BaseBackup#first}
+ * @param last the position before the next gap, or the end of the archive if no gap follows. It is
+ *     never before {@code first}
  */
 record BackupChain(BaseBackup base, ArchivePosition first, ArchivePosition last) {
 
@@ -20,7 +22,10 @@ record BackupChain(BaseBackup base, ArchivePosition first, ArchivePosition last)
     return base.offset() <= offset && offset <= last.offset();
   }
 
-  /** The part of a trusted range that this chain can restore. */
+  /**
+   * Returns the part of {@code range} that this chain can restore, or empty if the chain does not
+   * overlap the range.
+   */
   Optional<TrustedTimeRange> partOf(TrustedTimeRange range) {
     if (range.last().isBefore(first) || last.isBefore(range.first())) {
       return Optional.empty();

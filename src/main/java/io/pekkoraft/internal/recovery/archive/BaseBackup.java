@@ -5,28 +5,31 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The catalog's entry for a base backup: a full backup from which a restore starts. The entry is
- * added when the files have been uploaded and read back.
+ * The entry in the {@link ArchiveCatalog} for a base backup. A base backup is a full backup from
+ * which a restore starts before it applies the later writes from the archive's segments. The entry
+ * is added after the backup's files have been uploaded and read back.
  *
- * <p>Example: the backup begins after segment 41, and has writes up to offset 7000. Its upload ends
- * after segment 160, so segment 161 first lists it. Then {@code startSegment} is 42, and {@code
- * first} is the end of segment 161.
+ * <p>For example, a backup starts after segment 41 and contains writes up to offset 7000. Its
+ * upload finishes after segment 160, so segment 161 is the first segment whose catalog lists the
+ * backup. Then {@code startSegment} is 42, and {@code first} is the end of segment 161.
  *
- * @param generation the generation in whose folder it lies
- * @param attempt its number in that folder
- * @param startSegment the first segment that may have writes which the backup lacks
- * @param bytesBefore {@link ArchiveCatalog#bytes} before that segment
- * @param offset the backup has no write above this offset
- * @param first the earliest position whose time it restores; empty until a segment that lists it
- *     has reached {@code offset}
- * @param elapsedMillis {@link ArchiveCatalog#elapsedMillis} at {@code first}, from which its age
- *     counts
- * @param time when it was complete, by a clock that may have been wrong
- * @param drill the result of its last restore drill
- * @param isMissing whether restores can't use it, because a file is missing or damaged. That ends
- *     if an operator puts the file back
- * @param isDamaged whether a file has wrong content, so that only a full read can show that it was
- *     repaired. It implies {@code isMissing}
+ * @param generation the archive generation in whose folder the backup is stored
+ * @param attempt the number of the backup within that folder
+ * @param startSegment the number of the first segment that may contain writes which are not in the
+ *     backup
+ * @param bytesBefore the value of {@link ArchiveCatalog#bytes} before {@code startSegment}
+ * @param offset an upper bound for the offsets of the writes in the backup
+ * @param first the earliest position whose time can be restored from this backup. Empty until a
+ *     segment whose catalog lists the backup has reached {@code offset}
+ * @param elapsedMillis the value of {@link ArchiveCatalog#elapsedMillis} at {@code first}, from
+ *     which the backup's age is measured
+ * @param time the time at which the backup was completed, according to a clock that may have been
+ *     wrong
+ * @param drill the result of the last restore drill (test restore) that used this backup
+ * @param isMissing true if restores cannot use the backup because a file is missing or corrupt. The
+ *     flag is cleared if an operator puts an intact file back
+ * @param isDamaged true if a file is corrupt, in which case only a full read can show that the
+ *     backup has been repaired. This flag implies {@code isMissing}
  */
 record BaseBackup(
     @JsonProperty("claim") ArchiveGeneration generation,
@@ -51,7 +54,10 @@ record BaseBackup(
     return generation.base(attempt);
   }
 
-  /** Sets {@link #first} if a new segment, which ends here, is the first to reach the offset. */
+  /**
+   * Returns this entry as it should appear in the catalog of a new segment that ends at {@code
+   * end}. If that segment is the first to reach {@link #offset}, its end becomes {@link #first}.
+   */
   BaseBackup afterSegment(ArchivePosition end, long elapsed) {
     if (first.isPresent()) {
       return this;

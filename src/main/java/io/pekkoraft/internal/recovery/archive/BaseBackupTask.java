@@ -12,24 +12,34 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Decides when a {@link BaseUpload} takes a base backup. A new one shortens a restore and lets
- * older data expire, but uploads the whole store. Daily backups of a store that grows by 1 % a day
- * would upload a hundred times its writes.
+ * The background task that decides when a new base backup (a full backup in the archive) is due,
+ * and then starts a {@link BaseUpload}. A new base backup shortens a restore and lets older data
+ * expire, but it uploads the whole event store. For example, daily backups of a store that grows by
+ * 1% per day would upload a hundred times the volume of its writes.
  *
- * <p>So a base backup is due when the segments since the last one have half of its size, but at
- * most daily, and at the latest after {@code archive.base-interval}. Example: after a backup of 10
- * GB, 2 GB of segments a day cause the next one in 2.5 days; with 0.1 GB a day, it comes after 7
- * days. A gap, damage, a failed restore drill, or an operator's request causes one at once. Not
- * thread-safe.
+ * <p>A base backup is therefore due when the archive segments (the incremental uploads) since the
+ * last backup add up to half of that backup's size, but at most once a day. A backup is due after
+ * {@code archive.base-interval} at the latest. For example, after a backup of 10 GB, 2 GB of
+ * segments per day trigger the next backup after 2.5 days. With 0.1 GB per day, the next backup
+ * follows after the default interval of 7 days.
+ *
+ * <p>A gap in the segments, a damaged object, a failed restore drill (test restore), or an
+ * operator's request triggers a backup immediately. If the application spawns Raft groups of its
+ * own (plain groups), a backup is due daily, because segments do not cover those groups. This class
+ * is not thread-safe.
  */
 final class BaseBackupTask implements BackgroundTasks.Task {
   /**
-   * A base backup needs no new generation if the current one is younger than {@link
-   * ArchiveSettings#minBaseInterval} divided by this: an hour by default.
+   * The divisor that determines whether the current archive generation is young enough to hold a
+   * new base backup. If the generation is older than {@link ArchiveSettings#minBaseInterval}
+   * divided by this number, which is one hour by default, a new generation is started first.
    */
   private static final int YOUNG_GENERATION = 24;
 
-  /** A generation may have this many segments even if a day has fewer rounds. */
+  /**
+   * The number of segments that an archive generation may always contain, even if {@code
+   * archive.interval} is so long that a day has fewer segments.
+   */
   private static final int MIN_GENERATION_SEGMENTS = 100;
 
   private final Archive archive;
@@ -39,15 +49,19 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   private final ClusterClock clock;
   private final Throttle throttle;
 
-  /** The generation that {@code attempts} counts for. */
+  /** The archive generation to which {@link #attempts} applies. */
   private Optional<ArchiveGeneration> attemptsIn = Optional.empty();
 
   /**
-   * The number of backups begun in that generation. Each gets a new folder, even after a failure.
+   * The number of base backups that have been started in the generation {@link #attemptsIn}. Every
+   * attempt gets a new folder, even after a failure.
    */
   private long attempts;
 
-  /** Caches the size of the newest base backup in bytes, by its folder. At most one entry. */
+  /**
+   * A cache of the newest base backup's size in bytes, keyed by the backup's folder. The map has at
+   * most one entry.
+   */
   private final Map<String, Long> sizes = new HashMap<>();
 
   BaseBackupTask(
@@ -74,7 +88,8 @@ final class BaseBackupTask implements BackgroundTasks.Task {
           ? Optional.of(new AfterNewGeneration(catalog, first -> () -> BackgroundJob.Next.END))
           : Optional.empty();
     }
-    // Expiry deletes whole generations, so a base backup should be at the beginning of one.
+    // Start a new archive generation unless the current generation is young. Expiry deletes only
+    // whole generations, so a base backup should be near the start of a generation.
     var first = archive.catalogIfIntact(catalog.generation().segment(1));
     var age = first.map(it -> catalog.elapsedMillis() - it.elapsedMillis()).orElse(Long.MAX_VALUE);
     var needsGeneration =
@@ -84,13 +99,20 @@ final class BaseBackupTask implements BackgroundTasks.Task {
         needsGeneration ? new AfterNewGeneration(catalog, this::upload) : upload(catalog));
   }
 
-  /** A generation ends after a day, because readers hold the listing of one in memory. */
+  /**
+   * Returns true if the current archive generation contains more than a day's worth of segments and
+   * should be ended. The size is limited because readers hold the listing of a whole generation in
+   * memory.
+   */
   private boolean isTooLong(SegmentId end) {
     var roundsPerDay = Duration.ofDays(1).dividedBy(settings.interval());
     return end.ordinal() > Math.max(roundsPerDay, MIN_GENERATION_SEGMENTS);
   }
 
-  /** Waits for the first segment of a new generation, and then runs the work for its catalog. */
+  /**
+   * A job that starts a new archive generation, waits for the generation's first segment, and then
+   * runs the job that {@code begin} creates from that segment's catalog.
+   */
   private final class AfterNewGeneration implements BackgroundJob {
     private final ArchiveGeneration former;
     private final CompletableFuture<ArchiveCatalog> round;
@@ -108,7 +130,8 @@ final class BaseBackupTask implements BackgroundTasks.Task {
       if (!round.isDone()) {
         return Next.when(round);
       } else if (work.isEmpty()) {
-        // If the round has failed, the archiver reports that, and the next run tries again.
+        // If no new generation has started, finish without doing the work. The archiver reports the
+        // failure of its round, and the next run of the background tasks tries again.
         work = archiver.catalogIfWriting().filter(it -> !it.generation().equals(former)).map(begin);
       }
       return work.map(BackgroundJob::step).orElse(Next.END);
@@ -121,8 +144,10 @@ final class BaseBackupTask implements BackgroundTasks.Task {
   }
 
   /**
-   * True unless a usable base backup is newer than the last gap, loss and request, and not
-   * outdated. Any loss counts, because a location that has lost one object may have lost more.
+   * Returns true if a new base backup is due. No backup is due if the newest usable base backup is
+   * newer than the last gap, the last lost object and the last request for a backup, and is not
+   * outdated. The loss of any object counts, because a location that has lost one object may have
+   * lost more.
    */
   private boolean isDue(ArchiveCatalog catalog) {
     long lossMillis =
@@ -138,7 +163,8 @@ final class BaseBackupTask implements BackgroundTasks.Task {
 
   private boolean isOutdated(BaseBackup base, ArchiveCatalog catalog) {
     var now = clock.read();
-    // An early base backup does no harm, so either measure of time suffices.
+    // Use the greater of the ages by elapsed time and by the wall clock, because taking a base
+    // backup too early does no harm.
     var ageMillis =
         Math.max(
             catalog.elapsedMillis() - base.elapsedMillis(),

@@ -18,21 +18,32 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Takes one base backup, a chunk in each step, and adds it to the catalog. A step throws if the
- * backup fails, or if this node no longer writes its generation; {@link #close} then deletes it.
+ * A background job that takes one base backup (a full backup in the archive) and adds it to the
+ * {@link ArchiveCatalog}. The job opens a <em>consistent cut</em>, which is the data of all groups
+ * as of a single instant. It then uploads the cut's files, one chunk per step, and reads them back
+ * to verify them.
+ *
+ * <p>A step throws if the backup fails, or if this node is no longer writing the backup's {@link
+ * ArchiveGeneration}. In that case, {@link #close} deletes the files of the incomplete backup.
  */
 final class BaseUpload implements BackgroundJob {
   private enum State {
-    /** For the {@link #cut}. */
+    /** Waiting for the consistent {@link #cut} to be opened. */
     OPENING_CUT,
 
-    /** For the {@link #offset}, above which the cut has no write. */
+    /**
+     * Waiting for the {@link #offset}, which is an upper bound for the offsets of the writes in the
+     * cut.
+     */
     READING_WATERMARK,
 
-    /** For the next {@link #chunk} of the first of the {@link #unsent} files. */
+    /**
+     * Waiting for the next {@link #chunk} of the first file in {@link #unsent}, in order to upload
+     * that chunk.
+     */
     UPLOADING,
 
-    /** Compares the stored files with their checksums. */
+    /** Reading the uploaded files back and verifying their checksums. */
     READING_BACK,
 
     COMPLETE
@@ -52,17 +63,22 @@ final class BaseUpload implements BackgroundJob {
   private CompletableFuture<Bytes> chunk = new CompletableFuture<>();
   private final Deque<String> unsent = new ArrayDeque<>();
 
-  /** The number of the backup's folder, from the state {@link State#UPLOADING} on. */
+  /**
+   * The number of the backup's folder within its archive generation. It is valid from the state
+   * {@link State#UPLOADING} on.
+   */
   private long attempt;
 
   private Optional<BackupUpload> upload = Optional.empty();
   private Optional<BackupDirectory.Verification> verification = Optional.empty();
 
   /**
-   * Begins to open the cut.
+   * Creates the job, and starts opening the consistent cut.
    *
-   * @param before a catalog that is already confirmed, so the backup has all its writes
-   * @param nextAttempt gives the number of a new folder in that catalog's generation
+   * @param before the catalog of a segment that is already confirmed, so that the backup is certain
+   *     to contain all writes up to that segment
+   * @param nextAttempt a function that returns the number of a new folder in the archive generation
+   *     of {@code before}
    */
   BaseUpload(
       Archive archive,
@@ -118,7 +134,9 @@ final class BaseUpload implements BackgroundJob {
   }
 
   /**
-   * @param piece empty at the end of a file
+   * Uploads one chunk of the current file, and requests the next chunk.
+   *
+   * @param piece the chunk, which is empty at the end of a file
    */
   private Next send(Bytes piece) {
     if (piece.size() > 0) {
@@ -133,7 +151,10 @@ final class BaseUpload implements BackgroundJob {
     return Next.after(throttle.pauseAfter(piece.size()));
   }
 
-  /** The cut is closed first, because it keeps replaced files on the disks of the nodes. */
+  /**
+   * Finishes the upload and starts the verification. The cut is closed before the verification,
+   * because an open cut prevents the nodes from deleting obsolete database files.
+   */
   private Next beginReadBack() {
     upload.orElseThrow().finish();
     state = State.READING_BACK;
@@ -150,7 +171,8 @@ final class BaseUpload implements BackgroundJob {
   private Next addToCatalog() {
     var info = new BackupDirectory(archive.store(), folder()).info();
     if (!archive.has(before.generation())) {
-      // The files may have gone to the disk under a missing mount.
+      // Abort, because the mount may have disappeared, in which case the files were written to the
+      // local disk under the mount point.
       throw new CancellationException("The archive has vanished during a base backup.");
     }
     var base =
@@ -184,7 +206,10 @@ final class BaseUpload implements BackgroundJob {
     }
   }
 
-  /** The manifest stays, so that {@link ArchiveExpiry} can find what remains. */
+  /**
+   * Deletes the files of an incomplete backup. The manifest is kept, so that {@link ArchiveExpiry}
+   * can later find the folder and delete whatever remains.
+   */
   private void discard() {
     try {
       archive.store().delete(folder() + BackupDirectory.CHECKSUMS);
@@ -192,7 +217,7 @@ final class BaseUpload implements BackgroundJob {
           .filter(file -> !file.equals(BackupDirectory.MANIFEST))
           .forEach(file -> archive.store().delete(folder() + file));
     } catch (BackupException unreachable) {
-      // The files expire with their generation.
+      // Ignore the failure. The remaining files are deleted when their archive generation expires.
     }
   }
 }

@@ -4,13 +4,19 @@ import io.pekkoraft.PeerId;
 import java.util.List;
 
 /**
- * One attempt of {@code ctl close} to close a cluster for writes.
+ * One attempt by {@code ctl close} to close a cluster for writes, so that a standby (a copy of the
+ * data that follows the archive) can take over without losing any write. Such an attempt is also
+ * called a <em>stop</em>. This record is stored in the archive (see {@link ArchivedStops}) and on
+ * the disk of each closed node.
  *
- * <p>Version 0.3.0 also began a stop when all nodes shut down, and recorded the difference in a
- * field {@code isHeld}. That field is ignored, so such a stop lasts until {@code ctl open} too.
+ * <p>Version 0.3.0 also started a stop when all nodes shut down, and distinguished the two cases
+ * with a field {@code isHeld}. That field is now ignored, so a stop of either kind lasts until an
+ * operator runs {@code ctl open}.
  *
- * @param number counts the stops of an archive from 1
- * @param id random, so that a node can tell its archive from another one
- * @param peers those of the nodes that take part; empty without a Pekko Cluster
+ * @param number the number of the stop. The stops of an archive are numbered consecutively from 1
+ * @param id a random ID, with which a closed node can distinguish its own archive from another
+ *     archive that has a stop with the same number
+ * @param peers the Raft peers on the nodes that take part in the stop. Empty if Pekko Cluster is
+ *     not used
  */
 record CloseAttempt(long number, String id, List<PeerId> peers) {}

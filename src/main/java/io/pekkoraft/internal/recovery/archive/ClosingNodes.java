@@ -8,70 +8,94 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.Address;
 
 /**
- * All that a {@link StopAttempt} and a {@link ShutdownUpload} need from the nodes with replicas. No
- * method blocks.
+ * The operations that two jobs need from the nodes that hold replicas. A {@link StopAttempt} closes
+ * the cluster for writes so that a standby can take over, and a {@link ShutdownUpload} archives the
+ * last writes when the whole cluster shuts down. {@link OrderlyStop} implements the operations with
+ * requests between the nodes. No method blocks.
  */
 interface ClosingNodes {
-  /** How far a node has come with its coordinated shutdown. */
+  /** The progress of a node's coordinated shutdown. */
   enum Progress {
     RUNNING,
-    /** Its application may still write. */
+    /** The shutdown has started, but the node's application may still write. */
     STOPPING,
-    /** It waits for the last upload. */
+    /** The node is waiting until the last writes have been uploaded to the archive. */
     WAITING,
-    /** It no longer waits. */
+    /** The node is no longer waiting for the last upload, and continues its shutdown. */
     LEAVING
   }
 
   /**
-   * A node's answer.
+   * A node's response, which describes the node's current state.
    *
-   * @param node its {@link Address}; empty without a Pekko Cluster
-   * @param peers the id that its peers have; none without a Pekko Cluster
-   * @param refusal why it is closed; empty if it is open
+   * @param node the node's {@link Address}, or empty if Pekko Cluster is not used
+   * @param peers the IDs of the Raft peers on the node. The list is empty if Pekko Cluster is not
+   *     used
+   * @param refusal the reason why the node is closed for writes, or empty if it accepts writes
    */
   record Report(
       Optional<String> node, List<PeerId> peers, Progress progress, Optional<String> refusal) {}
 
-  /** The components of a {@link FinalSegment} that the archiver knows. */
+  /**
+   * The result of {@link ClosingNodes#archiveAll}: the components of a {@link FinalSegment} that
+   * the archiver (the node that uploads to the archive) provides.
+   */
   record Archived(long segment, String object, Optional<String> machines) {}
 
   /**
-   * The peers of each event group and machine group, with the target of a move. Empty without a
-   * Pekko Cluster.
+   * Returns the peers of each event group (a Raft group of the event store) and each machine group
+   * (a Raft group that runs one of the application's state machines), by group name. If a replica
+   * is being moved, its new peer is included. The map is empty if Pekko Cluster is not used.
    */
   Map<String, List<PeerId>> peersByGroup();
 
-  /** The reports of the nodes that answer, in the same order on each node. Never fails. */
+  /**
+   * Collects the reports of all nodes that respond. The order of the reports is the same on every
+   * node that calls this method. The future never fails.
+   */
   CompletableFuture<List<Report>> survey();
 
   boolean isThisNode(Report report);
 
-  /** Completes when all these nodes are durably closed. */
+  /**
+   * Closes the given nodes for writes. The future completes when all of these nodes have durably
+   * recorded that they are closed.
+   */
   CompletableFuture<List<Report>> close(List<Report> nodes, CloseAttempt stop);
 
   /**
-   * Whether these closed nodes lead all event groups, and have committed all that they accepted.
+   * Checks whether the given closed nodes together lead all event groups and have committed all
+   * writes that they accepted.
    */
   CompletableFuture<Boolean> areDrained(List<Report> nodes);
 
   /**
-   * Archives all writes and commands that were committed before the call. Empty if none of these
-   * nodes is the archiver.
+   * Archives all writes, and the effects of all state machine commands, that were committed before
+   * the call. The result is empty if none of the given nodes is the archiver (the node that uploads
+   * to the archive).
    */
   CompletableFuture<Optional<Archived>> archiveAll(List<Report> nodes);
 
-  /** Like {@link #survey}, after each node has opened or closed as the archive says. */
+  /**
+   * Asks each node to check the archive immediately and to open or close for writes accordingly.
+   * Returns the resulting reports, as {@link #survey} does.
+   */
   CompletableFuture<List<Report>> announceEnd();
 
-  /** Like {@link #survey}, after each node that waits for the last upload has stopped waiting. */
+  /**
+   * Asks each node that is waiting for the last upload to continue its shutdown. Returns the
+   * resulting reports, as {@link #survey} does.
+   */
   CompletableFuture<List<Report>> releaseShutdowns();
 
   static List<PeerId> peersOf(List<Report> reports) {
     return reports.stream().flatMap(it -> it.peers().stream()).sorted().toList();
   }
 
-  /** Names a group of which these nodes have no majority; empty if there is no such group. */
+  /**
+   * Returns a message that names a group in which the reporting nodes do not have a majority of the
+   * peers, or empty if they have a majority in every group.
+   */
   default Optional<String> whyNoMajority(List<Report> reports) {
     var present = peersOf(reports);
     return peersByGroup().entrySet().stream()

@@ -12,13 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads an object for a background task, and records in the catalog if it is lost. The times that
- * depend on the object then leave the restorable range, the status warns, and the {@link
- * BaseBackupTask} takes a new backup. Nothing is deleted.
+ * Verifies base backups and segments in the archive (the continuous backup) on behalf of the {@link
+ * BackgroundTasks}, and records in the catalog if an object is missing or corrupt. The times that
+ * depend on that object are then no longer reported as restorable, the status shows a warning, and
+ * the {@link BaseBackupTask} takes a new base backup. Nothing is deleted.
  *
- * <p>One failed read is no proof, because all objects seem to be missing while a mount is away. So
- * damage counts only if the read fails, the marker of the generation is still there, and the read
- * fails again. The methods read the location, and return whether the object is intact.
+ * <p>A single failed read is not proof of damage, because all objects appear to be missing while
+ * the archive's file system is not mounted. Damage is therefore recorded only if a read fails, the
+ * marker object of the current {@link ArchiveGeneration} still exists, and a second read also
+ * fails.
+ *
+ * <p>The check methods block while they read the archive. A boolean result is true if the object is
+ * intact.
  */
 final class DamageCheck {
   private static final Logger LOG = LoggerFactory.getLogger(DamageCheck.class);
@@ -35,7 +40,10 @@ final class DamageCheck {
     check(catalog, () -> archive.base(base), () -> inventory -> inventory.withMissing(base, true));
   }
 
-  /** Checks a base backup with the caller's own read. */
+  /**
+   * Checks a base backup by running the caller's {@code read}, and records any damage. Returns true
+   * if the backup is intact.
+   */
   boolean checkBase(ArchiveCatalog catalog, BaseBackup base, Runnable read) {
     return check(catalog, read, () -> lossOf(base));
   }
@@ -50,7 +58,10 @@ final class DamageCheck {
     return new Reading(catalog, base, throttle);
   }
 
-  /** Compares all files of a base backup with their checksums, a chunk in each step. */
+  /**
+   * A job that verifies the checksums of all files of a base backup, one chunk per step. If it
+   * finds damage, the job reads the backup a second time before it records the damage.
+   */
   final class Reading implements BackgroundJob {
     private enum State {
       FIRST_READ,
@@ -64,7 +75,10 @@ final class DamageCheck {
     private final Throttle throttle;
     private State state = State.FIRST_READ;
 
-    /** Empty at the beginning of each read. */
+    /**
+     * The verification that is in progress. Empty before the first and before the second read of
+     * the backup.
+     */
     private Optional<BackupDirectory.Verification> files = Optional.empty();
 
     private Reading(ArchiveCatalog catalog, BaseBackup base, Throttle throttle) {
@@ -113,7 +127,7 @@ final class DamageCheck {
       return Next.END;
     }
 
-    /** False until the last step. */
+    /** Returns true if the job has finished and found all files intact. */
     boolean isIntact() {
       return state == State.INTACT;
     }
@@ -130,8 +144,9 @@ final class DamageCheck {
   }
 
   /**
-   * Checks a segment with the caller's own read, which may also find that it does not continue the
-   * previous one.
+   * Checks a segment by running the caller's {@code read}, which may also detect that the segment
+   * does not continue the previous segment. Records a gap if the check fails, and returns true if
+   * the segment is intact.
    */
   boolean checkSegment(ArchiveCatalog catalog, long segment, Runnable read) {
     return check(
@@ -145,8 +160,9 @@ final class DamageCheck {
   }
 
   /**
-   * The end of the previous segment. If that is lost too, its number suffices, because no restore
-   * gets this far.
+   * Returns the end position of the segment before {@code segment}. If that segment is also lost,
+   * the result contains only its number. The number is sufficient in that case, because no restore
+   * can reach this position.
    */
   private ArchivePosition endBefore(ArchiveCatalog catalog, long segment) {
     return Optional.of(segment - 1)

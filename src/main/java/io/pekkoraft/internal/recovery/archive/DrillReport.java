@@ -9,17 +9,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The result of a restore drill, which the command line stores in the archive as the object {@code
- * drills/N}. Only the archiver writes catalogs, so its {@link DrillReportTask} copies the result
- * from there. A drill therefore needs no connection to the cluster.
+ * The result of a restore drill, in which an operator tests the archive (the continuous backup) by
+ * restoring it into a temporary directory. The command-line tool stores the report in the archive
+ * as the object {@code drills/N}. Only the archiving node writes catalogs, so its {@link
+ * DrillReportTask} copies the result from that object into the catalog. A drill therefore needs no
+ * connection to the cluster.
  *
- * <p>Reports are numbered from 1 and never deleted, so that a reader finds them without a listing.
- * They contain none of the application's data, not even a persistence id.
+ * <p>Reports are numbered consecutively from 1 and are never deleted, so that a reader can find
+ * them without a listing. They contain none of the application's data, not even a persistence ID.
  *
- * @param base the folder of the base backup that the drill has restored; empty if it found none
- * @param time when the drill ended
- * @param failure the reason, for an operator; empty if the drill has passed
- * @param damage the object that was damaged or missing, if that was the reason
+ * @param base the folder of the base backup that the drill restored, or empty if the drill found no
+ *     base backup
+ * @param time the time at which the drill finished
+ * @param failure the reason for the failure, as a message for an operator, or empty if the drill
+ *     passed
+ * @param damage the corrupt or missing object, if such an object caused the failure
  */
 record DrillReport(
     Optional<String> base, Instant time, Optional<String> failure, Optional<ArchiveDamage> damage) {
@@ -29,12 +33,15 @@ record DrillReport(
     return "drills/" + number;
   }
 
-  /** The number of the newest report; 0 if there is none. */
+  /** Returns the number of the newest report, or 0 if there is no report. */
   static long last(Archive archive) {
     return NewestSegment.lastExisting(number -> archive.has(objectOf(number)), 0);
   }
 
-  /** Empty if the report is missing or corrupt, which must not hide the reports after it. */
+  /**
+   * Reads the report with the given number. Returns empty instead of throwing if the report is
+   * missing or corrupt, so that the other reports can still be processed.
+   */
   static Optional<DrillReport> read(Archive archive, long number) {
     try {
       return archive
@@ -49,7 +56,7 @@ record DrillReport(
     }
   }
 
-  /** Stores this report under the next free number. */
+  /** Stores this report in the archive under the next unused number. */
   void appendTo(Archive archive) {
     var number = last(archive) + 1;
     while (!archive.store().create(objectOf(number), RecordJson.write(this))) {

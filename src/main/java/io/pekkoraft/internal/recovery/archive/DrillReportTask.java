@@ -7,11 +7,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies new {@link DrillReport}s into the catalog, from where the status of each node shows them.
- * After a failure, the tested base backup lets no older one expire, and a new one is taken at once.
+ * The background task that copies new {@link DrillReport}s (the results of test restores) into the
+ * {@link ArchiveCatalog}, so that the status of every node shows them. If a drill has failed, the
+ * tested base backup no longer allows older backups to expire, and a new base backup is taken
+ * immediately.
  *
- * <p>The catalog has the last result that was copied. So a new archiver reads the reports from the
- * newest back to that one, and no report is missed or applied twice. Not thread-safe.
+ * <p>The catalog contains the last result that was copied. A node that has just become the archiver
+ * reads the reports backward from the newest until it reaches that result, so no report is missed
+ * or applied twice. This class is not thread-safe.
  */
 final class DrillReportTask implements BackgroundTasks.Task {
   private static final Logger LOG = LoggerFactory.getLogger(DrillReportTask.class);
@@ -19,10 +22,13 @@ final class DrillReportTask implements BackgroundTasks.Task {
   private final Archive archive;
   private final Archiver archiver;
 
-  /** The generation for which {@code copied} is valid. A new one may be in an emptied location. */
+  /**
+   * The archive generation for which {@link #copied} is valid. The number must be determined again
+   * in a new generation, because the archive location may have been emptied in between.
+   */
   private Optional<ArchiveGeneration> generation = Optional.empty();
 
-  /** The number of the last report that the catalog is known to have. */
+  /** The number of the last report that is known to have been copied into the catalog. */
   private long copied;
 
   DrillReportTask(Archive archive, Archiver archiver) {

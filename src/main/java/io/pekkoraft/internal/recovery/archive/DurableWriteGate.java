@@ -22,31 +22,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one node's {@link WriteGate} closed for as long as a standby may rely on that, also across
- * restarts.
+ * Keeps a node closed for writes, even across restarts, for as long as a standby may rely on that.
+ * This class controls the node's in-memory {@link WriteGate}, which rejects writes while it is
+ * closed.
  *
- * <p>For example, {@code ctl close} declares segment 42 final, and the nodes then restart while the
- * archive is unreachable. If they accepted writes, a promotion would still find that declaration,
- * and would lose these writes. So each node records its {@link State} in a {@link Mark} on its
- * disk. Only the {@link Event}s in the table {@link #TRANSITIONS} change that state, and a restart
- * is not one of them. A node that is open never waits for the archive. It only checks for a forced
- * promotion every 30 seconds.
+ * <p>A standby is a copy of the data that follows the archive (the continuous backup), and a
+ * <em>promotion</em> turns the standby into a new cluster. Before a planned promotion, {@code ctl
+ * close} performs a <em>stop</em>: it closes the nodes and declares a <em>final segment</em>, up to
+ * which the archive contains every acknowledged write.
  *
- * <p>Two rules make this safe, in whichever order other nodes and commands write to the archive:
+ * <p>For example, suppose that {@code ctl close} declares segment 42 final, and the nodes then
+ * restart while the archive is unreachable. If they accepted writes again, a promotion would still
+ * find that declaration and would lose those writes. Each node therefore records its {@link State}
+ * on its disk in a {@link Mark}. Only the {@link Event}s in the table {@link #TRANSITIONS} change
+ * the state, and a restart is not such an event. An open node never waits for the archive. It only
+ * checks every 30 seconds whether a standby has been promoted by force.
+ *
+ * <p>Two rules make this safe, regardless of the order in which other nodes and commands write to
+ * the archive:
  *
  * <ol>
  *   <li>{@link #closeFor} returns only when the gate is closed and the mark is durable. A final
- *       segment is declared only after a majority of each group has replied to that request.
- *   <li>A stop and a promotion each keep the node closed on their own, until the archive has an
- *       object that ends them. A missing object ends nothing, because an unmounted location lacks
- *       every object. {@link ArchivedStops#hasEnded} and {@link ArchivedStops#promote} decide the
- *       race between {@code ctl open} and a promotion.
+ *       segment is declared only after a majority of each Raft group has responded to that request.
+ *   <li>A stop and a promotion each keep the node closed independently, until the archive contains
+ *       an object that ends the stop or revokes the promotion. A missing object never opens the
+ *       node, because every object is missing from an unmounted location. {@link
+ *       ArchivedStops#hasEnded} and {@link ArchivedStops#promote} decide the race between {@code
+ *       ctl open} and a promotion.
  * </ol>
  *
  * <p>The only exception is the setting {@code archive.final-segment = off}, with which an operator
  * opens a node whose archive is lost.
  *
- * <p>Not thread-safe: it belongs to a job of the {@link OrderlyStop}.
+ * <p>This class is not thread-safe. It is owned by a background job of the {@link OrderlyStop}.
  */
 public final class DurableWriteGate {
   private static final Logger LOG = LoggerFactory.getLogger(DurableWriteGate.class);
@@ -54,14 +62,26 @@ public final class DurableWriteGate {
   private static final Duration CHECK_WHILE_CLOSED = Duration.ofSeconds(2);
   private static final Duration CHECK_WHILE_OPEN = Duration.ofSeconds(30);
 
-  /** The node accepts writes only in the state {@code OPEN}, and serves reads in all states. */
+  /**
+   * Indicates whether the node is closed for writes, and why. The node accepts writes only in the
+   * state {@code OPEN}, and serves reads in all states.
+   */
   enum State {
     OPEN(false, false),
-    /** {@code ctl close} has closed the node. It is still ready. */
+    /**
+     * The command {@code ctl close} has closed the node. This state does not fail the node's
+     * readiness check.
+     */
     CLOSED(true, false),
-    /** A standby was promoted, although this node took part in no stop. It is not ready. */
+    /**
+     * A standby has been promoted although this node was not closed by {@code ctl close}. The node
+     * fails its readiness check.
+     */
     PROMOTED(false, true),
-    /** The node was closed, and a standby was promoted. It is not ready. */
+    /**
+     * The node was closed by {@code ctl close}, and a standby has been promoted. The node fails its
+     * readiness check.
+     */
     CLOSED_AND_PROMOTED(true, true);
 
     private final boolean hasStop;
@@ -74,21 +94,30 @@ public final class DurableWriteGate {
   }
 
   enum Event {
-    /** A {@link StopAttempt} asks this node to close. */
+    /** A {@link StopAttempt} has asked this node to close for writes. */
     CLOSE_REQUESTED,
-    /** The final segment of the node's stop is void, and no promotion can use it any more. */
+    /**
+     * The stop that closed this node has ended: its final segment is invalid, and no promotion can
+     * use that segment any more.
+     */
     STOP_ENDED,
-    /** The archive has a promotion that the mark does not name yet. */
+    /** The archive contains a promotion that is not yet recorded in the node's {@link Mark}. */
     PROMOTION_FOUND,
-    /** The archive has no promotion, and records that the one in the mark was revoked. */
+    /**
+     * The archive contains no promotion, and records that the promotion in the node's {@link Mark}
+     * has been revoked.
+     */
     PROMOTION_REVOKED,
-    /** The node has started with {@code archive.final-segment = off}. */
+    /** The node has started with the setting {@code archive.final-segment = off}. */
     OVERRIDDEN
   }
 
   private record Transition(State from, Event event, State to) {}
 
-  /** All changes of the state. Any other pair of a state and an event is a programming error. */
+  /**
+   * All allowed state transitions. Any other combination of a state and an event is a programming
+   * error.
+   */
   private static final List<Transition> TRANSITIONS =
       List.of(
           new Transition(State.OPEN, Event.CLOSE_REQUESTED, State.CLOSED),
@@ -109,12 +138,14 @@ public final class DurableWriteGate {
           new Transition(State.CLOSED_AND_PROMOTED, Event.OVERRIDDEN, State.OPEN));
 
   /**
-   * What a node keeps on its disk. The first two components determine its state.
+   * The record that a node keeps on its disk to remember why it is closed for writes. The
+   * components {@code stop} and {@code promotion} determine the node's {@link State}.
    *
-   * @param stop the stop that has closed this node
-   * @param promotion the id of a promotion that this node has seen
-   * @param overridden a stop that the setting has ended, and whose final segment this node must
-   *     still void in the archive
+   * @param stop the stop ({@code ctl close}) that has closed this node, if any
+   * @param promotion the ID of the promotion of a standby that this node has found in the archive,
+   *     if any
+   * @param overridden a stop that was ended by the setting {@code archive.final-segment = off}, and
+   *     whose final segment this node has yet to invalidate in the archive
    */
   record Mark(
       Optional<CloseAttempt> stop, Optional<String> promotion, Optional<CloseAttempt> overridden) {
@@ -138,18 +169,27 @@ public final class DurableWriteGate {
 
   private Mark mark;
 
-  /** Whether {@link #mark} has changed since it was last written successfully. */
+  /** True if {@link #mark} has changed since it was last written to disk successfully. */
   private boolean isUnsaved;
 
-  /** Why the last check could not read the archive, or write the mark. */
+  /**
+   * The reason why the last check could not read the archive or write the mark, or empty if the
+   * check succeeded.
+   */
   private Optional<String> problem;
 
-  /** Read by the readiness check, on any thread. */
+  /**
+   * The reason why this node fails its readiness check, or empty if no promotion is recorded. The
+   * readiness check reads this field from any thread.
+   */
   private volatile Optional<String> whyNotReady = Optional.empty();
 
   /**
-   * @param isEnabled the setting {@code archive.final-segment}
-   * @param storage makes a mark durable
+   * Opens or closes {@code gate} according to the saved mark.
+   *
+   * @param isEnabled the value of the setting {@code archive.final-segment}. If false, a closed
+   *     node is opened
+   * @param storage a function that stores a mark durably
    */
   DurableWriteGate(
       WriteGate gate, boolean hasArchive, boolean isEnabled, Mark saved, Consumer<Mark> storage) {
@@ -168,10 +208,11 @@ public final class DurableWriteGate {
   }
 
   /**
-   * Closes the node if it was closed before its start, so call it before the peers start. A node
-   * without a data directory keeps its mark in memory. Blocks.
+   * Loads the node's saved state, and closes the node for writes if it was closed before it
+   * restarted. Call this method before the node's Raft peers start. A node without a data directory
+   * keeps its state in memory only. This method blocks.
    *
-   * @throws UncheckedIOException if the mark can't be read
+   * @throws UncheckedIOException if the saved state cannot be read
    */
   public static DurableWriteGate of(ActorSystem<?> system, boolean hasArchive) {
     var gate = PeerRegistry.get(system).gate();
@@ -212,9 +253,11 @@ public final class DurableWriteGate {
   }
 
   /**
-   * Returns when the node is durably closed.
+   * Closes this node for writes as part of a stop, and returns when that state is durable.
    *
-   * @throws IllegalStateException if it does not take part in this stop
+   * @throws IllegalStateException if the node cannot take part in this stop, because {@code
+   *     archive.final-segment} is off or because the node is already closed by a different stop
+   *     with the same or a higher number
    */
   void closeFor(CloseAttempt stop) {
     if (!isEnabled) {
@@ -227,9 +270,11 @@ public final class DurableWriteGate {
   }
 
   /**
-   * Opens or closes the node as the archive says, and tells when to look again. Blocks.
+   * Opens or closes the node according to the stops and promotions in the archive, and returns when
+   * the next check is due. This method blocks.
    *
-   * @param hasUsedArchive whether this node has ever confirmed a segment at this location
+   * @param hasUsedArchive returns true if this node has ever confirmed a segment at the configured
+   *     archive location
    */
   Next check(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     try {
@@ -263,8 +308,12 @@ public final class DurableWriteGate {
   }
 
   /**
-   * The promoted cluster, or another restore, may be started with the former cluster's location by
-   * mistake. The archive refuses that cluster, but the promotion there must not close it.
+   * Updates the node's state if a promotion has appeared in the archive or has been revoked.
+   *
+   * <p>An open node ignores a promotion in an archive that the node has never used. The promoted
+   * cluster, or another restored cluster, may be started with the former cluster's archive location
+   * by mistake. That cluster is not allowed to write to the archive, but the promotion recorded
+   * there must not close it.
    */
   private void followPromotion(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     var promotion =
@@ -295,10 +344,11 @@ public final class DurableWriteGate {
   }
 
   /**
-   * Enters the state that the table gives for an event. The gate changes before the mark is
-   * written, so that a failing disk does not keep the node open.
+   * Enters the state that {@link #TRANSITIONS} specifies for an event. The gate is updated before
+   * the mark is written, so that a failing disk cannot keep the node open.
    *
-   * @param facts the stop and the promotion that are known, of which the new state keeps its own
+   * @param facts the known stop and promotion. Each is kept in the new mark only if the new state
+   *     includes it
    */
   private void on(Event event, Mark facts) {
     var before = state();
@@ -324,7 +374,10 @@ public final class DurableWriteGate {
     save();
   }
 
-  /** Each check calls this too, so a write that has failed is repeated. */
+  /**
+   * Writes the mark to disk if it has unsaved changes. The periodic {@link #check} also calls this
+   * method, so a failed write is retried.
+   */
   private void save() {
     if (isUnsaved) {
       storage.accept(mark);
@@ -364,7 +417,10 @@ public final class DurableWriteGate {
         .orElse(reason);
   }
 
-  /** Why this node is not ready. Thread-safe. */
+  /**
+   * Returns the problem that makes this node fail its readiness check after a standby has been
+   * promoted, or an empty list otherwise. This method is thread-safe.
+   */
   public List<Problem> problems() {
     return whyNotReady.stream()
         .map(it -> Problem.notReady("This node accepts no writes.").withAdvice(it))

@@ -4,12 +4,16 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Measures the time that counts for the retention ({@link ArchiveCatalog#elapsedMillis}). It may be
- * slow, but must not be fast, or backups would be deleted early.
+ * Measures the time that counts toward the retention period of the backup archive ({@link
+ * ArchiveCatalog#elapsedMillis}). The measurement may run slow, but must not run fast, because
+ * backups would then be deleted too early.
  *
- * <p>A wall clock can jump, and so can the monotonic clock of a virtual machine. So this class
- * reads the monotonic clock, and counts at most the interval plus 2 minutes between two rounds.
- * With the default interval, a leap of a year counts as 125 s. Not thread-safe.
+ * <p>A wall clock can jump, and so can the monotonic clock of a virtual machine. This class
+ * therefore reads the monotonic clock in each upload round of the {@link Archiver}, and counts at
+ * most {@code archive.interval} plus 2 minutes between two readings. With the default interval of 5
+ * seconds, a jump of one year counts as 125 seconds.
+ *
+ * <p>This class is not thread-safe.
  */
 final class ElapsedTime {
   private static final Duration MAX_ROUND = Duration.ofMinutes(2);
@@ -17,10 +21,10 @@ final class ElapsedTime {
   private final LongSupplier nanoTime;
   private final long maxTickNanos;
 
-  /** The monotonic time of the last tick. */
+  /** The monotonic time of the last call to {@link #tick}. */
   private long tickedNanos;
 
-  /** The time that is counted, and not taken yet. */
+  /** The time that has been counted, but not yet returned by {@link #take}. */
   private long nanos;
 
   ElapsedTime(LongSupplier nanoTime, Duration interval) {
@@ -29,14 +33,20 @@ final class ElapsedTime {
     this.tickedNanos = nanoTime.getAsLong();
   }
 
-  /** Call it in each round. */
+  /**
+   * Counts the time since the previous tick, up to the limit. The archiver must call this method in
+   * each round.
+   */
   void tick() {
     var now = nanoTime.getAsLong();
     nanos += Math.min(now - tickedNanos, maxTickNanos);
     tickedNanos = now;
   }
 
-  /** Returns the milliseconds that were counted since the last call, and starts again. */
+  /**
+   * Returns the milliseconds that were counted since the previous call to this method, and
+   * subtracts them from the count.
+   */
   long take() {
     tick();
     var millis = nanos / 1_000_000;

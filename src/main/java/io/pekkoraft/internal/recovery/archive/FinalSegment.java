@@ -3,13 +3,15 @@ package io.pekkoraft.internal.recovery.archive;
 import java.util.Optional;
 
 /**
- * The segment up to which the archive has every write that a closed cluster has acknowledged. Later
- * segments may follow it, but have no such write.
+ * Identifies the archive segment (an uploaded object with a range of writes) up to which the
+ * archive contains every write that a cluster acknowledged before {@code ctl close} closed it for
+ * writes. A standby that has applied this segment can take over without losing an acknowledged
+ * write. Later segments may follow, but they contain no further acknowledged writes.
  *
- * @param stop the number of the {@link CloseAttempt} that has closed the cluster
- * @param segment the number of the segment
- * @param object the name of the segment's object
- * @param machines the folder of the set with the last snapshot of each machine group; empty if the
- *     cluster has no such group
+ * @param stop the number of the {@link CloseAttempt} that closed the cluster
+ * @param segment the number of the segment within the whole archive
+ * @param object the name of the segment's object in the archive
+ * @param machines the archive folder with the last set of snapshots of the machine groups (the
+ *     groups of {@code ClusterRaft}); empty if the cluster has no machine group
  */
 public record FinalSegment(long stop, long segment, String object, Optional<String> machines) {}

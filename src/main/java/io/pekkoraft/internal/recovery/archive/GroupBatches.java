@@ -8,17 +8,26 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The consecutive batches that a {@link ArchiveSegment} has of one group.
+ * The consecutive batches of one event group in an {@link ArchiveSegment}.
  *
- * @param start the position before the first batch. If it is batch 900, the list begins with 901.
- *     The running hash after each batch follows from its hash
+ * <p>An event group stores a share of the event store's entities, and commits its writes in
+ * numbered batches. Each write in a batch ends with a write marker, which records the write's
+ * offsets and time. A running hash over all of a group's batches lets a reader check that two lists
+ * of batches belong to the same history.
+ *
+ * @param start the position before the first batch. For example, if this is batch 900, the list
+ *     starts with batch 901. The running hash after each batch can be computed from the hash in
+ *     this position
  */
 record GroupBatches(BatchPosition start, List<Mutations> batches) {
   Stream<WriteMarker> writeMarkers() {
     return batches.stream().flatMap(batch -> batch.writeMarkers().stream());
   }
 
-  /** The first batches, as long as no write that ends in them goes beyond the offset. */
+  /**
+   * Returns the leading batches, up to but excluding the first batch in which a write ends above
+   * {@code offset}.
+   */
   List<Mutations> wholeThrough(long offset) {
     return batches.stream()
         .takeWhile(
@@ -27,12 +36,15 @@ record GroupBatches(BatchPosition start, List<Mutations> batches) {
         .toList();
   }
 
-  /** The position after {@link #wholeThrough}. */
+  /** Returns the position after the batches that {@link #wholeThrough} returns. */
   BatchPosition positionAt(long offset) {
     return start.after(wholeThrough(offset));
   }
 
-  /** The writes up to the offset in the batch that follows {@link #wholeThrough}. */
+  /**
+   * Returns the writes up to {@code offset} from the first batch that {@link #wholeThrough} leaves
+   * out. The result is empty if there is no such batch, or if the batch has no such writes.
+   */
   Optional<Mutations> partThrough(long offset) {
     return batches.stream()
         .skip(wholeThrough(offset).size())
@@ -41,7 +53,10 @@ record GroupBatches(BatchPosition start, List<Mutations> batches) {
         .filter(part -> part.size() > 0);
   }
 
-  /** The batches that a restore up to the offset needs. */
+  /**
+   * Returns the batches that a restore up to {@code offset} needs, including a last batch of which
+   * the restore needs only a part.
+   */
   GroupBatches through(long offset) {
     return new GroupBatches(
         start,
@@ -49,7 +64,13 @@ record GroupBatches(BatchPosition start, List<Mutations> batches) {
             0, wholeThrough(offset).size() + (partThrough(offset).isPresent() ? 1 : 0)));
   }
 
-  /** The batches after a position; empty if batches are missing in between, or the hash differs. */
+  /**
+   * Returns the batches that follow {@code position}. If the position is beyond the last batch, the
+   * result contains no batches.
+   *
+   * @return empty if the position belongs to another group, if batches are missing between the
+   *     position and {@code start}, or if the running hash at the position differs
+   */
   Optional<GroupBatches> after(BatchPosition position) {
     var known = position.batch() - start.batch();
     if (known < 0 || position.group() != start.group()) {

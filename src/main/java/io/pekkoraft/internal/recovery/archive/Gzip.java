@@ -8,10 +8,12 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Compresses the archive's objects. All writes of a cluster pass through it on one thread, and
- * Deflate is slowest where it gains nothing: on encrypted or compressed payloads. So it first
- * compresses a few samples of a large content. If they do not shrink, it writes the gzip format
- * without compression, which is about 15 times as fast.
+ * Compresses the segments and catalogs of the backup archive in the gzip format.
+ *
+ * <p>All writes of a cluster are compressed here on a single thread, and Deflate is slowest on data
+ * that it cannot shrink, such as encrypted or already compressed payloads. For large inputs, this
+ * class therefore compresses a few samples first. If the samples do not shrink by more than 5%, it
+ * writes the gzip format without compression, which is about 15 times as fast.
  */
 final class Gzip extends GZIPOutputStream {
   private static final int SAMPLES = 8;

@@ -10,27 +10,41 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A node's durable record of the last segment that it has read, and of its own name and path at
- * that time. It is the file {@code archive-mark} in the data directory.
+ * A node's durable record of the last segment that the node has read from the backup archive,
+ * together with the node's name and data directory path at that time. The record is stored in the
+ * file {@code archive-mark} in the data directory.
  *
- * <p>The location alone can't answer two questions of the {@link OwnershipCheck}. An empty
- * directory may be a new archive or a missing mount; if a node has seen segment 42 there, it is not
- * new. A data directory may be the original or a clone; if {@code shop-0} wrote the record and
- * {@code staging-0} reads it, it is probably a clone. Thread-safe.
+ * <p>The {@link OwnershipCheck}, which verifies that an archive belongs to this cluster, uses the
+ * record to answer two questions that the archive's contents cannot answer:
+ *
+ * <ul>
+ *   <li>Is an empty directory a new archive, or a missing mount? If a node has seen segment 42
+ *       there, the archive is not new.
+ *   <li>Is this data directory the original, or a clone? If the node {@code shop-0} wrote the
+ *       record and {@code staging-0} reads it, the directory is probably a clone.
+ * </ul>
+ *
+ * <p>This class is thread-safe.
  */
 final class LastSeenSegment {
-  /** The location that is configured now. */
+  /** The archive location that is currently configured. */
   private final String location;
 
-  /** The node's name and path now. */
+  /** The node's current name and data directory path. */
   private final Identity identity;
 
   private final Consumer<Saved> storage;
 
-  /** The record on disk, which may be of another location or identity. Empty on a new node. */
+  /**
+   * The record on disk, which may have been written for another location or identity. Empty if the
+   * node has not saved a record yet.
+   */
   private volatile Optional<Saved> saved;
 
-  /** How the node's identity compares with the saved one; {@code UNKNOWN} if none is saved. */
+  /**
+   * The result of comparing the node's current identity with the saved identity. The result is
+   * {@code UNKNOWN} if no record has been saved.
+   */
   enum IdentityMatch {
     UNKNOWN,
     SAME,
@@ -38,11 +52,12 @@ final class LastSeenSegment {
   }
 
   /**
-   * Where a data directory is in use.
+   * Identifies the node and the path at which a data directory is in use.
    *
-   * @param names the configured name of the node, or else its address and its host name. One match
-   *     suffices, because a rescheduled pod or container keeps only one of them
-   * @param path the real path of the data directory
+   * @param names the configured name of the node or, if no name is configured, its address and its
+   *     host name. One matching name is enough for two identities to be the same, because a
+   *     rescheduled pod or container keeps only its address or only its host name
+   * @param path the real path of the data directory, with symbolic links resolved
    */
   record Identity(List<String> names, String path) {
     boolean isSameAs(Identity other) {
@@ -56,7 +71,9 @@ final class LastSeenSegment {
       @JsonProperty("mark") SegmentId segmentId) {}
 
   /**
-   * @param storage makes a value durable
+   * Creates an instance from a record that has already been read.
+   *
+   * @param storage writes a new record durably
    */
   LastSeenSegment(
       String location, Identity identity, Optional<Saved> saved, Consumer<Saved> storage) {
@@ -67,9 +84,9 @@ final class LastSeenSegment {
   }
 
   /**
-   * Blocks.
+   * Loads the record from a data directory. This method blocks.
    *
-   * @throws UncheckedIOException if the file can't be read
+   * @throws UncheckedIOException if the file cannot be read
    */
   static LastSeenSegment in(String dataDirectory, String location, List<String> names) {
     var file = NodeFile.in(dataDirectory, "archive-mark", Saved.class);
@@ -98,7 +115,10 @@ final class LastSeenSegment {
     }
   }
 
-  /** Empty if the node has seen no segment at the location that is set now. */
+  /**
+   * Returns the last segment that the node has seen, or empty if the node has no record for the
+   * currently configured location.
+   */
   Optional<SegmentId> segmentId() {
     return saved.filter(it -> it.location().equals(location)).map(Saved::segmentId);
   }
@@ -113,7 +133,10 @@ final class LastSeenSegment {
         .orElse(IdentityMatch.UNKNOWN);
   }
 
-  /** Blocks until it is durable. */
+  /**
+   * Records {@code segmentId} as the last segment that the node has seen. Blocks until the record
+   * is durable.
+   */
   void advanceTo(SegmentId segmentId) {
     var next = new Saved(location, identity, segmentId);
     storage.accept(next);

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks for rounds until the archive has all writes that this node has applied. A node that stops in
- * order runs it, so that its data directory is not the only place of its last writes.
+ * A job that triggers upload rounds of the {@link Archiver} until the backup archive contains all
+ * writes that this node had applied when the job started. A node runs the job during its
+ * coordinated shutdown, so that its last writes are not stored only in its data directory.
  */
 final class LastUpload implements BackgroundJob {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
@@ -21,14 +22,19 @@ final class LastUpload implements BackgroundJob {
   private final Runnable hurryBases;
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
 
-  /** The positions of this node's replicas at the first step. */
+  /**
+   * The last batch that each replica on this node had applied when the job ran its first step.
+   * Empty before that step.
+   */
   private Optional<List<BatchPosition>> applied = Optional.empty();
 
   private CompletableFuture<?> round = CompletableFuture.completedFuture(null);
 
   /**
-   * @param hurryBases begins a run of the {@link BackgroundTasks}, because the writes can only be
-   *     restored with a base backup
+   * Creates the job.
+   *
+   * @param hurryBases starts a run of the {@link BackgroundTasks}, which take a base backup if one
+   *     is due. Archived writes cannot be restored without a base backup
    */
   LastUpload(Archive archive, RunningCluster cluster, Archiver archiver, Runnable hurryBases) {
     this.archive = archive;
@@ -37,7 +43,11 @@ final class LastUpload implements BackgroundJob {
     this.hurryBases = hurryBases;
   }
 
-  /** False if the location is refused. The caller ends the job by completing it. */
+  /**
+   * Returns a future that completes with true when the archive contains the writes, or with false
+   * if the cluster must not write to the archive location (see {@link Archiver#isRefused}). The
+   * caller can stop the job by completing the future.
+   */
   CompletableFuture<Boolean> result() {
     return result;
   }
@@ -49,7 +59,8 @@ final class LastUpload implements BackgroundJob {
       result.complete(false);
       return Next.END;
     }
-    // The archiver may have stopped before it has told this node of its last segment.
+    // If another node uploads the segments, also read the newest catalog from the archive, because
+    // that node may have stopped before it reported its last segment to this node.
     if (hasAllWrites(archiver.status().confirmed())
         || !cluster.isArchiver() && hasAllWrites(newestStoredCatalog())) {
       result.complete(true);
@@ -63,8 +74,10 @@ final class LastUpload implements BackgroundJob {
   }
 
   /**
-   * Whether a restore from a catalog has all applied writes. It may lack batches that hold only the
-   * writer's bookkeeping, because the rounds themselves cause such batches.
+   * Returns true if a restore to the end of the given catalog (the archive's table of contents)
+   * would contain all writes in {@link #applied}. Batches that contain only the event store's own
+   * bookkeeping may be missing from the archive, because the upload rounds themselves cause such
+   * batches.
    */
   private boolean hasAllWrites(Optional<ArchiveCatalog> end) {
     return end.filter(catalog -> catalog.currentChain().isPresent())
@@ -72,7 +85,10 @@ final class LastUpload implements BackgroundJob {
         .isPresent();
   }
 
-  /** Empty if the location can't be read. */
+  /**
+   * Reads the catalog of the newest intact segment from the archive. Returns empty if there is no
+   * such segment, or if the archive cannot be read.
+   */
   private Optional<ArchiveCatalog> newestStoredCatalog() {
     try {
       var lastSeen = archiver.report().flatMap(ArchiveReport::lastSeen);

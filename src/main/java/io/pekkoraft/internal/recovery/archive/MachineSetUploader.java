@@ -11,29 +11,37 @@ import java.util.Optional;
 import java.util.function.IntConsumer;
 
 /**
- * Uploads the sets of the {@link ArchivedMachines}, each into a folder of its own.
+ * Uploads snapshot sets to the backup archive for the {@link MachineSnapshotTask}. A set contains
+ * snapshots of the machine groups (the groups of {@code ClusterRaft}); see {@link
+ * ArchivedMachines}. Each set is stored in its own numbered folder within an {@link
+ * ArchiveGeneration}, and starts with a manifest that lists its files.
  *
- * <p>The archive can't tell which folder is unused. An upload that has timed out may still arrive,
- * and a missing mount looks empty. In both cases two sets would share a folder, and one would
- * damage the other. So this class counts the sets itself, which is possible because only one node
- * writes a generation.
+ * <p>The archive's contents do not reliably show which folder is unused: an upload that has timed
+ * out may still arrive, and a missing mount looks like an empty directory. In both cases two sets
+ * could end up in the same folder, and one set would corrupt the other. This class therefore counts
+ * the sets itself, which is possible because only one node writes to an archive generation.
  *
- * <p>A reader finds the sets by asking for their numbered manifests, so a long gap would hide the
- * later sets. After a failed upload, this class therefore stores the manifest of that set before it
- * uses the next number. The content is the same, so a late copy does no harm.
+ * <p>A reader finds the sets by probing for their numbered manifests, so a long run of missing
+ * numbers would hide the later sets. After a failed upload, this class therefore stores the
+ * manifest of the failed set before it uses the next number. If the original upload of the manifest
+ * still arrives, it does no harm, because the content is the same.
  *
- * <p>The methods block, and throw a {@link BackupException}. Not thread-safe.
+ * <p>The methods block, and throw a {@link BackupException} on failure. This class is not
+ * thread-safe.
  */
 final class MachineSetUploader {
   private final Archive archive;
 
-  /** The generation in which {@link #number} counts. */
+  /** The archive generation to which {@link #number} refers. Empty before the first upload. */
   private Optional<ArchiveGeneration> countedIn = Optional.empty();
 
-  /** The number of the last set that has begun. */
+  /** The number of the last set whose upload has started. */
   private long number;
 
-  /** The manifest of that set, until it is known to be in the archive. */
+  /**
+   * The manifest of the last set whose upload has started. Cleared when that set has been uploaded
+   * and read back successfully.
+   */
   private Optional<byte[]> unconfirmedManifest = Optional.empty();
 
   MachineSetUploader(Archive archive) {
@@ -41,10 +49,11 @@ final class MachineSetUploader {
   }
 
   /**
-   * Uploads a set, reads it back, and returns its folder.
+   * Uploads a set, reads it back to verify its checksums, and returns its folder.
    *
-   * @param latest the newest catalog after the snapshots were taken
-   * @param files see {@link io.pekkoraft.internal.recovery.backup.MachineCopies#files}
+   * @param latest the archive's newest catalog, obtained after the snapshots were taken
+   * @param files the files of the set; see {@link
+   *     io.pekkoraft.internal.recovery.backup.MachineCopies#files}
    */
   String store(ArchiveCatalog latest, BackupFiles files, IntConsumer throttle) {
     var generation = latest.generation();
@@ -78,7 +87,11 @@ final class MachineSetUploader {
     }
   }
 
-  /** Without the mount, uploads succeed, but their files go to the disk under the mount point. */
+  /**
+   * Throws if the marker object of the archive generation is missing. This detects a missing mount,
+   * in which case uploads still succeed, but write their files to the disk underneath the mount
+   * point.
+   */
   private void requireMounted(ArchiveGeneration generation) {
     if (!archive.has(generation)) {
       throw new BackupException(

@@ -24,20 +24,30 @@ import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /**
- * Adds a set to the {@link ArchivedMachines} when a machine group has changed, at most once per
- * {@code archive.machine-interval}. A new generation gets one at once, and so does a new or deleted
- * group. A failed upload is repeated in the next run. It is a job of its own, because a base backup
- * may take hours. A run fails as long as the archive lacks a current snapshot of a group.
+ * A job that uploads snapshots of the machine groups (the groups of {@code ClusterRaft}) to the
+ * backup archive, whose segments contain only the writes of the event store. The snapshots are
+ * uploaded in <em>sets</em>; see {@link ArchivedMachines}. The job does its work only on the
+ * archiver, the node that currently writes the archive. It is separate from the {@link
+ * BackgroundTasks}, because their base backup may take hours.
  *
- * <p>A set has the snapshots of only those groups that have changed since their last upload. For
- * each other group, it names the earlier set that has the snapshot. Otherwise the renewals of one
- * lock would make the archiver upload an idle machine of 300 MB every 5 minutes.
+ * <p>The job uploads a set when a machine group has changed, at most once per {@code
+ * archive.machine-interval}. It does not wait for that interval when a new {@link
+ * ArchiveGeneration} starts, or when a group is created or deleted. A failed upload is retried in
+ * the next run of the job. Runs are reported as failed for as long as the newest set is missing a
+ * group's snapshot.
  *
- * <p>All later sets depend on that one file. So the job reads the snapshots of the unchanged groups
- * once a day and for {@link #storeNow}, and uploads a group again if its file is damaged or lost.
+ * <p>A set contains snapshots only of the groups that have changed since their last upload. For
+ * every other group, it refers to the earlier set that contains the snapshot. Otherwise, the
+ * renewals of a single lock in one group would make the archiver upload an idle 300 MB state
+ * machine of another group every 5 minutes.
  *
- * <p>Only these runs upload an idle group because it has pending timers. A restored timer waits for
- * the rest of the delay that its snapshot has, so it fires late by the age of that snapshot.
+ * <p>All later sets then depend on that one snapshot file. The job therefore verifies the snapshots
+ * of the unchanged groups once a day and for each call to {@link #storeNow}, and uploads a group's
+ * snapshot again if the file is corrupt or missing.
+ *
+ * <p>Only these verifying runs upload an otherwise idle group because of its pending timers. A
+ * restored timer waits for the remaining delay that is recorded in the snapshot, so it fires late
+ * by the age of that snapshot.
  */
 final class MachineSnapshotTask implements BackgroundJob {
   private final ArchivedMachines archived;
@@ -51,34 +61,51 @@ final class MachineSnapshotTask implements BackgroundJob {
   private final Executor threads;
   private final IntConsumer throttle;
 
-  /** The generation that this node wrote in the last run; empty if it was not the archiver. */
+  /**
+   * The archive generation that this node was writing during the last run; empty if this node was
+   * not the archiver then.
+   */
   private Optional<ArchiveGeneration> generation = Optional.empty();
 
-  /** The newest set in that generation. */
+  /** The newest snapshot set that has been uploaded in {@link #generation}. */
   private StoredSet newest = StoredSet.NONE;
 
-  /** When the groups were last compared with that set. */
+  /**
+   * The monotonic time at which the machine groups were last compared with the {@link #newest} set.
+   */
   private long checkedAtNanos;
 
-  /** When the snapshots of that set were last compared with their checksums. */
+  /**
+   * The monotonic time at which the snapshots of the {@link #newest} set were last verified against
+   * their checksums.
+   */
   private long verifiedAtNanos;
 
-  /** Whether the current run does that. */
+  /** True if the current run verifies the archived snapshots against their checksums. */
   private boolean isVerifying;
 
-  /** Present while the job compares the groups with that set, or stores the next one. */
+  /**
+   * The pending result of the current run. Present while the job compares the groups with the
+   * {@link #newest} set, or uploads the next set.
+   */
   private Optional<CompletableFuture<StoredSet>> storing = Optional.empty();
 
-  /** The results of {@link #storeNow} that need a run which has not begun yet. */
+  /**
+   * The futures returned by {@link #storeNow} that are waiting for a run that has not started yet.
+   */
   private final List<CompletableFuture<Optional<String>>> awaitingNextRun = new ArrayList<>();
 
-  /** Those that the current run serves. */
+  /** The futures returned by {@link #storeNow} that the current run will complete. */
   private final List<CompletableFuture<Optional<String>>> awaitingThisRun = new ArrayList<>();
 
   /**
-   * @param lastIndexes the last index in the snapshot of each group; empty if it is missing
-   * @param snapshotFolders for each group that is not missing, the set that has its snapshot
-   * @param problem why the set lacks a group
+   * Describes a snapshot set that has been uploaded.
+   *
+   * @param lastIndexes for each group, the last log index that its snapshot includes; empty if the
+   *     group's snapshot is missing
+   * @param snapshotFolders for each group whose snapshot is not missing, the folder of the set that
+   *     contains the snapshot
+   * @param problem the reason why snapshots are missing; empty if the set covers all groups
    */
   private record StoredSet(
       Optional<String> folder,
@@ -88,7 +115,10 @@ final class MachineSnapshotTask implements BackgroundJob {
     static final StoredSet NONE =
         new StoredSet(Optional.empty(), Collections.emptySortedMap(), Map.of(), Optional.empty());
 
-    /** Whether this set has a snapshot with the current state of a group. */
+    /**
+     * Returns true if this set contains or refers to a snapshot with the current state of {@code
+     * group}.
+     */
     boolean covers(String group, Optional<LogEnd> current) {
       var snapshot = lastIndexes.getOrDefault(group, Optional.empty());
       return snapshot.isPresent()
@@ -98,8 +128,11 @@ final class MachineSnapshotTask implements BackgroundJob {
   }
 
   /**
-   * @param threads verify and upload the snapshots, which blocks
-   * @param throttle gets the size of each chunk there, and may pause or throw
+   * Creates the job.
+   *
+   * @param threads the executor that verifies and uploads the snapshots, which is blocking work
+   * @param throttle called on those threads with the size of each chunk in bytes. It may pause or
+   *     throw
    */
   MachineSnapshotTask(
       Archive archive,
@@ -167,7 +200,11 @@ final class MachineSnapshotTask implements BackgroundJob {
     return Next.when(storing.get());
   }
 
-  /** Runs on another thread, and changes no field. */
+  /**
+   * Uploads a new set if a group has changed, or if the verification finds a corrupt or missing
+   * file. Otherwise, the result is {@code before}. This method runs outside the job's steps, on
+   * another thread, and must not modify the job's fields.
+   */
   private CompletableFuture<StoredSet> storeIfChanged(
       ArchiveGeneration own,
       StoredSet before,
@@ -202,7 +239,11 @@ final class MachineSnapshotTask implements BackgroundJob {
         .thenApplyAsync(copies -> store(own, before, began, copies, unchanged), threads);
   }
 
-  /** Runs on another thread, and changes no field. */
+  /**
+   * Uploads the copied snapshots as a new set, which refers to earlier sets for the {@code
+   * unchanged} groups. This method runs outside the job's steps, on another thread, and must not
+   * modify the job's fields.
+   */
   private StoredSet store(
       ArchiveGeneration own,
       StoredSet before,
@@ -252,11 +293,12 @@ final class MachineSnapshotTask implements BackgroundJob {
   }
 
   /**
-   * Makes sure that the newest set is intact, and has all commands that were committed before this
-   * call. Call it between two steps.
+   * Requests a run which ensures that the newest snapshot set is intact, and includes all commands
+   * that were committed before this call. This method must be called between two steps of the job.
    *
-   * @return the folder of that set; empty if none was needed, because there is no machine group. It
-   *     fails if the set lacks a group, or if this node is not the archiver
+   * @return the folder of the newest set; empty if no set was needed, because there is no machine
+   *     group. The future fails if a group's snapshot is missing, or if this node is not the
+   *     archiver
    */
   CompletableFuture<Optional<String>> storeNow() {
     var result = new CompletableFuture<Optional<String>>();

@@ -11,22 +11,36 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Checks every 10 minutes that the objects in the catalog still exist. Otherwise, after a lifecycle
- * rule of the bucket has deleted one, the status would show times that can't be restored.
+ * A background task that checks every 10 minutes whether the base backups and segments that the
+ * {@link ArchiveCatalog} refers to still exist in the backup archive. Without this check, the
+ * status would show times that cannot be restored, for example after a lifecycle rule of the S3
+ * bucket has deleted an object.
  *
- * <p>Reading all objects that often would cost too much; the {@link ArchiveScrub} does it weekly.
- * So this check looks at names and sizes, and passes only suspicious objects to the {@link
- * DamageCheck}. It also notices lost objects that an operator has put back. Not thread-safe.
+ * <p>Reading all objects that often would be too expensive; the {@link ArchiveScrub} does so
+ * weekly. This check therefore looks at names and sizes, and passes only suspicious segments to the
+ * {@link DamageCheck}, which reads an object and records its loss. The check also notices when an
+ * operator has put a lost object back.
+ *
+ * <p>This class is not thread-safe.
  */
 final class MissingObjectCheck implements BackgroundTasks.Task {
 
-  /** A run lists all segments, 120 000 for a week, so it can't be part of each round. */
+  /**
+   * The time between two runs. A run lists all segments (120,000 for one week), which is too
+   * expensive to do in each of the archiver's upload rounds.
+   */
   static final Duration INTERVAL = Duration.ofMinutes(10);
 
-  /** A smaller object is truncated, because a catalog alone is larger. */
+  /**
+   * The minimum size of a valid segment object. A smaller object must be truncated, because the
+   * catalog at the start of each segment is already larger than this.
+   */
   private static final int MIN_SEGMENT_BYTES = 128;
 
-  /** A step may have to ask for each of them by name. */
+  /**
+   * The maximum number of segments that one step checks. The limit keeps steps short, because each
+   * segment that is missing from the listing needs a separate request.
+   */
   private static final int SEGMENTS_PER_STEP = 100;
 
   private final Archive archive;
@@ -34,10 +48,13 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
   private final DamageCheck damageCheck;
   private final LongSupplier nanoTime;
 
-  /** The size of each segment at the last run, by generation; 0 if it was not seen yet. */
+  /**
+   * The size that each segment had when it was last checked, by archive generation and position
+   * within that generation. The size is 0 for a segment that has not been seen yet.
+   */
   private final Map<ArchiveGeneration, int[]> sizes = new HashMap<>();
 
-  /** The monotonic time of the next run. */
+  /** The monotonic time at which the next run is due. */
   private long dueNanos;
 
   MissingObjectCheck(
@@ -54,7 +71,10 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
     return nanoTime.getAsLong() - dueNanos < 0 ? Optional.empty() : Optional.of(new Run(catalog));
   }
 
-  /** Records the objects that an operator has put back, and returns a catalog with them. */
+  /**
+   * Looks for lost objects that an operator has put back, and asks the archiver to record them as
+   * present. Returns a copy of the catalog in which these objects are no longer marked as lost.
+   */
   private ArchiveCatalog withRepairs(ArchiveCatalog stored) {
     var catalog = RestorePlanner.withRepairedObjects(archive, stored);
     for (var gap : stored.inventory().gaps()) {
@@ -80,13 +100,19 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
     private State state = State.FINDING_REPAIRS;
     private ArchiveCatalog catalog;
 
-    /** The chains that are not finished, the oldest first. */
+    /**
+     * The backup chains (each a base backup with the segments that follow it) that have not been
+     * checked completely, oldest first.
+     */
     private final Deque<BackupChain> chains = new ArrayDeque<>();
 
-    /** The first segment that is not known to be there. Chains overlap, so it never falls. */
+    /**
+     * The number of the first segment that is not yet known to exist. The number never decreases,
+     * so a segment that belongs to several overlapping chains is not checked again.
+     */
     private long segment;
 
-    /** The folder of the last listing, and that listing. */
+    /** The folder that was listed last. {@link #listed} holds the result of that listing. */
     private String folder = "";
 
     private Map<String, Long> listed = Map.of();
@@ -134,7 +160,11 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
       return State.CHECKING_SEGMENTS;
     }
 
-    /** Asks by name for what the listing lacks, and reads what has a suspicious size. */
+    /**
+     * Returns true if the current segment exists and is not found to be corrupt. Requests the
+     * segment's size by name if the listing omits the segment, and reads the segment if its size is
+     * too small or has changed.
+     */
     private boolean isSegmentThere() {
       var start = catalog.generationOf(segment);
       if (!start.generation().folder().equals(folder)) {
@@ -151,7 +181,7 @@ final class MissingObjectCheck implements BackgroundTasks.Task {
     }
   }
 
-  /** Notes the size of a segment, and returns whether an earlier run has seen another. */
+  /** Records the size of a segment, and returns true if an earlier run saw a different size. */
   private boolean remember(ArchiveGeneration generation, int position, int size) {
     var known = sizes.getOrDefault(generation, new int[0]);
     known = position < known.length ? known : Arrays.copyOf(known, 2 * position + 1);

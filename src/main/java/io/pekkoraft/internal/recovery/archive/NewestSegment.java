@@ -16,31 +16,47 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The result of a search for the newest segment, whose catalog describes the whole archive.
+ * The result of searching the backup archive for its newest segment. A segment is one uploaded
+ * object with a range of writes. It starts with an {@link ArchiveCatalog}, and the catalog of the
+ * newest segment describes the whole archive. Segments are numbered within an {@link
+ * ArchiveGeneration} (a period in which one node writes the archive), and each archive generation
+ * has a numbered marker object.
  *
- * <p>The last name in a listing is not reliable: some servers end a listing early, or list deleted
- * objects. So a listing is only a hint, and the search asks for numbered objects by name: first for
- * the markers of the generations, then for the segments of the newest one. It doubles its step
- * until an object is missing, and then halves it. A day's 17 280 segments take about 40 requests.
+ * <p>Taking the last name in a listing is not reliable, because some servers truncate listings or
+ * list deleted objects. The search therefore uses a listing only as a hint, and probes for numbered
+ * objects by name: first for the markers, and then for the segments of the newest archive
+ * generation. It doubles its step size until an object is missing, and then continues with a binary
+ * search. Searching one day's 17,280 segments takes about 40 requests.
  *
- * @param lastGeneration the highest generation that has begun; 0 if the location has no archive
- * @param catalog that of the newest segment that can be read as a whole. Its archiver may not have
- *     confirmed it
- * @param damage present if a newer segment exists, but can't be read
+ * @param lastGeneration the number of the highest archive generation that has started; 0 if the
+ *     location contains no archive
+ * @param catalog the catalog of the newest segment that can be read completely. The node that
+ *     uploaded the segment may not have confirmed it, that is, verified it and reported it as
+ *     restorable
+ * @param damage the read error, if a newer segment exists but cannot be read
  */
 record NewestSegment(
     int lastGeneration, Optional<ArchiveCatalog> catalog, Optional<BackupException> damage) {
-  /** The distances at which the search looks beyond the last object, in case some are lost. */
+  /**
+   * The distances at which the search probes beyond the last object found, in case some objects in
+   * between are lost.
+   */
   private static final List<Integer> LOOKAHEAD = List.of(1, 2, 3, 4, 16, 256);
 
-  /** Limits how often it looks ahead, because a running archiver keeps adding objects. */
+  /**
+   * The maximum number of times that a search probes ahead and continues. Without a limit, the
+   * search might not finish, because a running archiver keeps adding objects.
+   */
   private static final int MAX_GAPS = 8;
 
   private static final Pattern MARKER = Pattern.compile("claims/(\\d{1,9})");
   private static final Pattern SEGMENT =
       Pattern.compile("generation-\\d+/(\\w+)/segment-(\\d{1,18})");
 
-  /** Searches with listings as hints. For a restore, which knows nothing about the archive. */
+  /**
+   * Searches for the newest segment, using listings as hints. This method is for callers that know
+   * nothing about the archive yet, such as a restore.
+   */
   static NewestSegment search(Archive archive) {
     var listed =
         matches(archive, Archive.MARKERS, MARKER)
@@ -51,8 +67,10 @@ record NewestSegment(
     if (listedIn(archive, last + 1).isEmpty()) {
       return marked;
     }
-    // The newest marker may be lost. But the folder may also be a remnant of an emptied archive,
-    // into which an upload has arrived late. Its segments are then older by their ids.
+    // There is a folder for an archive generation that has no marker, so search that folder too,
+    // because the marker may have been lost. The folder may also come from an upload that arrived
+    // late, after an earlier archive at this location was emptied. In that case its segments have
+    // older ids, and the first result is used.
     var unmarked = searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
     return unmarked.precedes(marked) ? marked : unmarked;
   }
@@ -64,7 +82,10 @@ record NewestSegment(
         .isPresent();
   }
 
-  /** Searches from a segment that a node has seen, without listings. For a running cluster. */
+  /**
+   * Searches for the newest segment without listings, starting from a segment that a node has seen.
+   * The nodes of a running cluster use this method.
+   */
   static NewestSegment searchFrom(Optional<SegmentId> lastSeen, Archive archive) {
     var known = lastSeen.filter(it -> archive.has(it.object()));
     var last =
@@ -86,7 +107,10 @@ record NewestSegment(
         .filter(Matcher::matches);
   }
 
-  /** The last ordinal that the listing shows in each folder with this generation number. */
+  /**
+   * Lists the folders of the archive generations with the given number, and returns the highest
+   * segment ordinal (the number of a segment within its generation) in each folder.
+   */
   private static Map<ArchiveGeneration, Long> listedIn(Archive archive, int number) {
     var listed = new LinkedHashMap<ArchiveGeneration, Long>();
     matches(archive, ArchiveGeneration.folderOf(number), SEGMENT)
@@ -100,7 +124,10 @@ record NewestSegment(
     return listed;
   }
 
-  /** Whether a listed folder does not exist, because it belongs to a deleted archive. */
+  /**
+   * Returns true if a folder appears in a listing, but neither its marker nor any of its segments
+   * exists. Such a folder belongs to a deleted archive.
+   */
   private static boolean isOnlyListed(
       ArchiveGeneration generation, long lastOrdinal, Archive archive) {
     return !archive.has(generation)
@@ -108,7 +135,10 @@ record NewestSegment(
             .noneMatch(it -> archive.has(generation.segment(it)));
   }
 
-  /** Goes back from generation {@code highest} until one has an intact segment. */
+  /**
+   * Searches the archive generations from number {@code highest} downward, until it finds a
+   * generation with an intact segment.
+   */
   private static NewestSegment searchBackwards(
       Archive archive, int last, int highest, IntFunction<Map<ArchiveGeneration, Long>> hints) {
     var damage = new ArrayList<BackupException>();
@@ -139,10 +169,11 @@ record NewestSegment(
   }
 
   /**
-   * Finds the highest number that exists, with a logarithmic number of tests.
+   * Returns the highest number for which {@code exists} is true, using a logarithmic number of
+   * probes. The search can pass over a few missing numbers; see {@link #LOOKAHEAD}.
    *
-   * @param hint a number that is said to exist, or 0
-   * @return at least {@code hint}
+   * @param hint a number that is believed to exist, or 0
+   * @return a number that is at least {@code hint}
    */
   static long lastExisting(LongPredicate exists, long hint) {
     var last = hint;

@@ -11,12 +11,16 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Runs the steps of a job outside its actor, one at a time. A request to the object store can hang
- * for minutes, and on a lost network mount for ever. Inside an actor, it would keep the actor
- * system from terminating.
+ * Runs the steps of a {@link BackgroundJob} on a separate executor, one at a time, instead of
+ * inside the job's actor. The jobs of the backup archive need this because a request to the object
+ * store can hang for minutes, or forever on a lost network mount. Inside an actor, such a request
+ * would prevent the actor system from terminating.
  *
- * <p>As an {@link Executor}, it is the job's mailbox: it runs a request between two steps, and then
- * has a step run. Thread-safe.
+ * <p>As an {@link Executor}, this class also acts as the job's mailbox: it runs each submitted
+ * request between two steps of the job, and then triggers a step. A request can therefore access
+ * the job's fields without a lock.
+ *
+ * <p>This class is thread-safe.
  */
 final class OffloadedJob implements Executor {
   private final Executor threads;
@@ -25,16 +29,23 @@ final class OffloadedJob implements Executor {
   private volatile Optional<JobActor<?>> actor = Optional.empty();
 
   /**
-   * @param threads may be blocked for any time
+   * Creates an instance whose job has not been started yet.
+   *
+   * @param threads the executor that runs the steps. A step may block its thread indefinitely
    */
   OffloadedJob(Executor threads) {
     this.threads = threads;
   }
 
-  /** Call it once. The result completes when the job has been closed. */
+  /**
+   * Starts the job. This method must be called only once. The returned future completes when the
+   * job has been closed.
+   */
   CompletableFuture<Void> start(ActorSystem<?> system, String name, BackgroundJob job) {
     actor = Optional.of(new JobActor<>(system, name, new Steps(job)));
-    execute(() -> {}); // For a request that has come after the first step, but woken no actor.
+    // Wake the actor, in case a request arrived after the first step but before the actor field was
+    // set.
+    execute(() -> {});
     return closed;
   }
 
@@ -47,7 +58,7 @@ final class OffloadedJob implements Executor {
   private final class Steps implements BackgroundJob {
     private final BackgroundJob job;
 
-    /** The step whose result is not passed on yet. */
+    /** The step that was submitted to the executor, until its result is returned to the actor. */
     private Optional<CompletableFuture<Next>> running = Optional.empty();
 
     Steps(BackgroundJob job) {

@@ -5,29 +5,38 @@ import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.util.Optional;
 
 /**
- * Records in the archive that an operator's command has run, for commands that leave no trace in
- * the segments. A standby reads only the archive, so it would otherwise never learn of them.
+ * Writes and reads <em>notes</em>: small objects in the backup archive which record that an
+ * operator has run a certain command. These commands leave no trace in the archive's segments (the
+ * numbered objects that contain the writes). A standby cluster reads only the archive, so without
+ * the notes it would never learn of the commands.
  *
  * <pre>
  *   erasures/N    {@code ctl erase} has removed all deleted data from the files of the nodes
- *   reopenings/N  {@code ctl open --force} has given up any promotion so far
+ *   reopenings/N  {@code ctl open --force} has abandoned all earlier promotions of a standby
  * </pre>
  *
- * <p>The objects are numbered from 1, and only the newest one is read. They name no entity. The
- * methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException}.
+ * <p>The notes of each kind are numbered from 1, and only the newest note is read. A note does not
+ * name any entity. The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException}
+ * on failure.
  */
 public final class OperatorNotes {
   private final Archive archive;
   private final String folder;
 
   /**
-   * @param number counts the notes of one kind from 1
-   * @param segment the newest intact segment when the note was written
-   * @param isExact false if a later segment was corrupt, or if the note itself is corrupt
+   * The record of one execution of an operator's command.
+   *
+   * @param number the number of the note among the notes of its kind, starting at 1
+   * @param segment the number of the newest intact segment at the time when the note was written
+   * @param isExact false if {@code segment} may be too low, because a later segment was corrupt or
+   *     the note itself is corrupt
    */
   public record Note(long number, long segment, boolean isExact) {
 
-    /** A segment that is not before the command. The maximum if that segment is unknown. */
+    /**
+     * Returns an upper bound for the number of the newest segment at the time of the command.
+     * Returns {@code Long.MAX_VALUE} if that number is unknown.
+     */
     public long segmentAtMost() {
       return isExact ? segment : Long.MAX_VALUE;
     }
@@ -47,11 +56,12 @@ public final class OperatorNotes {
   }
 
   /**
-   * Notes that {@code ctl erase} has run now. It writes two notes, because nothing would show that
-   * the newest one is lost.
+   * Records that {@code ctl erase} has just run, and throws if a standby has already been promoted.
+   * The method writes two notes, because the loss of a single newest note could not be detected.
    *
-   * <p>A promotion first writes its own object, and then reads the notes. This method takes the
-   * opposite order, so either the promotion finds the note, or this method finds the promotion.
+   * <p>A promotion first writes its own object to the archive, and then reads the notes. This
+   * method uses the opposite order: it writes the notes, and then looks for a promotion. As a
+   * result, either the promotion finds the note, or this method finds the promotion.
    */
   static void addErasure(Archive archive) {
     var stops = new ArchivedStops(archive);
@@ -68,8 +78,9 @@ public final class OperatorNotes {
   }
 
   /**
-   * Writes a first note, which stands for all erasures that have none, such as those of version
-   * 0.3.0. An archive without any note therefore proves nothing about erasures.
+   * Writes a first note if the archive has no note of this kind yet. The first note stands for all
+   * earlier erasures that were not recorded, such as those of version 0.3.0. An archive without any
+   * note therefore does not prove that nothing was erased.
    */
   void addIfNone() {
     if (count() == 0) {
@@ -77,7 +88,7 @@ public final class OperatorNotes {
     }
   }
 
-  /** Notes that the command has run now. */
+  /** Writes a note which records that the command has just run. */
   void add() {
     var end = NewestSegment.search(archive);
     long segment = end.catalog().map(it -> it.end().segment()).orElse(0L);
@@ -93,7 +104,7 @@ public final class OperatorNotes {
     return NewestSegment.lastExisting(number -> archive.has(folder + number), 0);
   }
 
-  /** Returns empty if the archive has no note. */
+  /** Returns the newest note of this kind, or empty if the archive has no such note. */
   public Optional<Note> newest() {
     return Optional.of(count()).filter(number -> number > 0).map(this::read);
   }

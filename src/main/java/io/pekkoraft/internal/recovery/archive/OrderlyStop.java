@@ -39,9 +39,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the orderly stop to a running node. It starts a {@link StopAttempt} for {@code ctl
- * close}, and a {@link ShutdownUpload} in a coordinated shutdown. It also sends and serves the
- * requests of these jobs. Thread-safe.
+ * Ensures that the backup archive receives the last writes when a cluster is stopped on purpose.
+ * Each node with an archive has one instance, which handles two cases:
+ *
+ * <ul>
+ *   <li>For {@code ctl close}, it starts a {@link StopAttempt}, which closes the cluster for writes
+ *       so that a standby cluster can take over without losing data. {@code ctl open} reverses
+ *       this.
+ *   <li>During a coordinated shutdown, it starts a {@link ShutdownUpload}, which delays a shutdown
+ *       of all nodes until the last upload has finished.
+ * </ul>
+ *
+ * <p>This class also sends the requests of these jobs to the nodes, and answers such requests on
+ * this node. It is thread-safe.
  */
 public final class OrderlyStop {
   public static final String FORCED_OPEN_WARNING =
@@ -55,15 +65,19 @@ public final class OrderlyStop {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
 
   /**
-   * How long a node lets its singletons stop before it takes part. Pekko's singleton may wait for
-   * the removal of another member, which in turn waits for this node.
+   * How long a node waits for its cluster singletons to stop before it takes part in the last
+   * upload anyway. The limit is needed because a Pekko singleton may wait for the removal of
+   * another member, which in turn waits for this node.
    */
   private static final Duration HANDOVER_PATIENCE = Duration.ofSeconds(2);
 
   private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** The snapshots of the machine groups may be large. */
+  /**
+   * How long to wait for the archiver to upload all remaining data. The timeout is long because the
+   * snapshots of the machine groups may be large.
+   */
   private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(10);
 
   private final ActorSystem<?> system;
@@ -80,17 +94,22 @@ public final class OrderlyStop {
 
   private volatile ClosingNodes.Progress progress = ClosingNodes.Progress.RUNNING;
 
-  /** Completes when this node's shutdown may go on. */
+  /** Completes when this node's coordinated shutdown no longer has to wait for the last upload. */
   private final CompletableFuture<Done> released = new CompletableFuture<>();
 
-  /** The last attempt that an operator has started on this node. */
+  /** The result of the last {@code ctl close} attempt that an operator has started on this node. */
   private final AtomicReference<CompletableFuture<Done>> closing =
       new AtomicReference<>(CompletableFuture.completedFuture(Done.done()));
 
   /**
-   * @param hasUsedArchive see {@link DurableWriteGate#check}
-   * @param archiveAll see {@link ArchiveNode#archiveAll}
-   * @param threads may be blocked by the archive's location
+   * Creates the instance, and starts the job that periodically checks the archive to decide whether
+   * this node may accept writes.
+   *
+   * @param hasUsedArchive returns true if this node has ever confirmed a segment at the configured
+   *     archive location; see {@link DurableWriteGate#check}
+   * @param archiveAll uploads all acknowledged writes and commands; see {@link
+   *     ArchiveNode#archiveAll}
+   * @param threads the executor for work that accesses the archive, which may block
    */
   OrderlyStop(
       ActorSystem<?> system,
@@ -118,11 +137,12 @@ public final class OrderlyStop {
     return durableGate.check(stops, hasUsedArchive);
   }
 
-  // The operator's commands.
+  // The commands ctl close and ctl open.
 
   /**
-   * Serves {@code ctl close}: completes when the archive has a final segment, or fails with a
-   * {@link BackupException}. A call during an attempt joins it.
+   * Implements {@code ctl close}, which closes the cluster for writes. The result completes when
+   * the archive has a {@link FinalSegment}, or fails with a {@link BackupException}. If an attempt
+   * is already running on this node, the call returns the result of that attempt.
    */
   public CompletionStage<Done> close() {
     var result = new CompletableFuture<Done>();
@@ -135,10 +155,11 @@ public final class OrderlyStop {
   }
 
   /**
-   * Serves {@code ctl open}: completes when all nodes that answer accept writes, or fails with a
-   * {@link BackupException}.
+   * Implements {@code ctl open}, which reopens a closed cluster for writes. The result completes
+   * when all nodes that respond accept writes, or fails with a {@link BackupException}.
    *
-   * @param isForced whether to give up a promoted standby
+   * @param isForced whether to reopen the cluster even if a standby has been promoted, which
+   *     abandons that promotion
    */
   public CompletionStage<Done> open(boolean isForced) {
     AUDIT.info("Request to open the cluster for writes{}.", isForced ? " by force" : "");
@@ -170,8 +191,12 @@ public final class OrderlyStop {
   }
 
   /**
-   * A promoted or restored cluster may have been started with the former cluster's location. An
-   * {@code open} there would reopen the former cluster, so that both would accept writes.
+   * Throws if the archive records a promotion or a final segment. The caller has found no sign that
+   * the archive belongs to this cluster.
+   *
+   * <p>A promoted or restored cluster may have been started with the archive location of the former
+   * cluster by mistake. Running {@code ctl open} on the new cluster would then reopen the former
+   * cluster, and both clusters would accept writes.
    */
   private void requireNoOtherClusterClosed() {
     if (stops.promotion().isPresent() || stops.finalSegment().isPresent()) {
@@ -184,7 +209,11 @@ public final class OrderlyStop {
     }
   }
 
-  /** Leaves the final segment of a promotion as it is. The nodes then say why they stay closed. */
+  /**
+   * Records in the archive that the cluster accepts writes again, which invalidates the final
+   * segment. If a standby has been promoted and {@code isForced} is false, the archive is left
+   * unchanged, and the nodes then report why they stay closed.
+   */
   private void resume(boolean isForced) {
     var newest = stops.newest();
     if (newest > 0 && (isForced || stops.promotion().isEmpty())) {
@@ -202,10 +231,14 @@ public final class OrderlyStop {
     return attempt.result();
   }
 
-  // The shutdown of all nodes.
+  // The last upload during a shutdown of all nodes.
 
   /**
-   * @param ready a node that has not started takes no part
+   * Adds the tasks for the last upload to this node's coordinated shutdown. Does nothing on a node
+   * without a data directory.
+   *
+   * @param ready completes when the node has started. A node that has not started successfully does
+   *     not wait for the upload
    */
   void joinShutdown(CompletableFuture<?> ready) {
     if (Placement.hasDataDir(system)) {
@@ -269,8 +302,10 @@ public final class OrderlyStop {
   }
 
   /**
-   * The reply to a request for the archiver. An upload may take minutes, in which a lost reply
-   * would go unnoticed. So the node answers early, and the request is repeated under the same id.
+   * A node's reply to the request to upload all remaining data, which only the archiver (the node
+   * that writes the archive) carries out. An upload may take minutes, and a lost reply would go
+   * unnoticed for that long. The archiver therefore replies early that it is still uploading, and
+   * the requester repeats the request with the same id.
    */
   private record ArchiveReply(boolean isUploading, Optional<ClosingNodes.Archived> archived) {
     static final ArchiveReply NOT_HERE = new ArchiveReply(false, Optional.empty());
@@ -302,7 +337,7 @@ public final class OrderlyStop {
           placement.node(), "raft-stop-" + name + "/1", request, reply, handler);
     }
 
-    // Answering.
+    // Handling the requests that this node receives.
 
     private Optional<Address> ownAddress() {
       return placement.node().map(RaftNode::address);
@@ -359,7 +394,8 @@ public final class OrderlyStop {
       if (!writers.of(0).isLeading()) {
         return notHere;
       }
-      // The archiver knows only the machine groups in this node's table, which may lack a new one.
+      // Upload only if this node's copy of the placement table lists all current machine groups,
+      // because the archiver would otherwise miss a newly created group.
       var machines = placement.machines();
       return machines
           .servingNow()
@@ -391,7 +427,7 @@ public final class OrderlyStop {
       return CompletableFuture.completedStage(report());
     }
 
-    // Asking.
+    // Sending requests to the nodes.
 
     @Override
     public Map<String, List<PeerId>> peersByGroup() {

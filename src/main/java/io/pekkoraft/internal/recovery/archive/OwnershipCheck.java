@@ -13,37 +13,47 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Checks that the location holds this cluster's archive, before a node begins a {@link
- * ArchiveGeneration} there. Writing to the wrong archive would mix two histories, or hide that the
- * real one is lost.
+ * Checks that the configured location holds this cluster's backup archive, before a node starts a
+ * new {@link ArchiveGeneration} (a period in which one node, the archiver, uploads segments with
+ * the cluster's writes). Writing to the wrong archive would mix two histories, or hide the fact
+ * that the real archive is lost.
  *
  * <p>Comparing the ids of the groups is not enough. A staging cluster on cloned disks has the same
- * ids as production, and a missing mount looks like a new archive. So the check also uses what the
- * nodes remember ({@link LastSeenSegment}). It refuses to write in five cases:
+ * ids as production, and a missing mount looks like a new archive. The check therefore also uses
+ * what the nodes have recorded on their disks ({@link LastSeenSegment}). It forbids writing in five
+ * cases:
  *
  * <ol>
- *   <li>The archive has other group ids.
- *   <li>The location ends before a segment that a node has seen: it was emptied or rolled back, or
- *       is not mounted.
- *   <li>The archive does not end in this cluster's history, or that can no longer be proved.
- *   <li>At least half of the nodes have another name or path than before, as clones would.
- *   <li>Another cluster is writing at this moment.
+ *   <li>The archive has different group ids.
+ *   <li>The archive ends before a segment that a node has seen. The location was emptied or rolled
+ *       back, or is not mounted.
+ *   <li>The last writes in the archive are not part of this cluster's history, or it can no longer
+ *       be proved that they are.
+ *   <li>At least half of the responding nodes that have such a record have a different name or path
+ *       than before, as clones would.
+ *   <li>Another cluster is writing to the archive at this moment.
  * </ol>
  *
- * <p>Example for case 5: a clone starts, and finds segment 42, which none of its running nodes has
- * written. It waits for two intervals without a new segment, 10 s by default. Segments 43 and 44
- * appear instead, so it refuses. After an ordinary crash of the archiver, none would appear, and
- * the next leader would continue with 43.
+ * <p>Example for case 5: a clone starts and finds segment 42, which none of its running nodes has
+ * written. It waits for two upload intervals without a new segment (10 seconds by default).
+ * Segments 43 and 44 appear instead, so the clone does not write. After an ordinary crash of the
+ * archiver, no new segment would appear, and the next archiver would continue with segment 43.
  *
  * <p>An operator can override cases 2 to 5 with {@code ctl claim-archive}. The methods whose names
- * begin with {@code check} return the objection for the operator, or nothing. Only the steps of the
- * {@link Archiver} call it.
+ * start with {@code check} return an objection, which is a message for the operator, or empty if
+ * the check passes. This class is called only from the steps of the {@link Archiver}.
  */
 final class OwnershipCheck {
-  /** An unknown archiver counts as stopped after this many intervals without a new segment. */
+  /**
+   * The number of upload intervals without a new segment after which an unknown archiver is
+   * considered to have stopped.
+   */
   private static final int QUIET_INTERVALS = 2;
 
-  /** An archiver that crashes may have written this many segments that no other node has seen. */
+  /**
+   * The maximum number of segments that a crashed archiver may have written without any other node
+   * seeing them.
+   */
   private static final int MAX_UNSEEN_SEGMENTS = 2;
 
   private static final String ADVICE =
@@ -64,24 +74,30 @@ final class OwnershipCheck {
   private final LongSupplier nanoTime;
   private final Supplier<String> newArchiverId;
 
-  /** The newest segment of an unknown archiver. Cleared when this node begins a generation. */
+  /**
+   * The newest segment of an unknown archiver, which this node watches to see whether more segments
+   * follow. Cleared when this node starts an archive generation.
+   */
   private Optional<SegmentId> watched = Optional.empty();
 
-  /** When this node first found {@code watched}. */
+  /** The monotonic time at which this node first found the segment in {@code watched}. */
   private long watchedSinceNanos;
 
-  /** How often {@code watched} has changed within one generation. */
+  /** The number of times that {@code watched} has changed within the same archive generation. */
   private int advances;
 
   /**
-   * What the location and the groups show.
+   * The information from the archive, the nodes and the event groups on which the ownership check
+   * is based.
    *
-   * @param reports those of all nodes that have answered, including this one
-   * @param end the end of the location
-   * @param lastSeenCatalog that of the newest segment that a node has seen, if it is intact
-   * @param found the newer of these two catalogs
-   * @param positions the last batch of each group
-   * @param foreignHistory the objection of case 3
+   * @param reports the reports of all nodes that have responded, including this node
+   * @param end the result of searching the archive for its newest segment
+   * @param lastSeenCatalog the catalog of the newest segment that any node has seen, if that
+   *     segment is intact
+   * @param found the newer of the catalog in {@code end} and {@code lastSeenCatalog}
+   * @param positions the last batch of each event group
+   * @param foreignHistory the objection if the last writes in the archive cannot be shown to be
+   *     part of this cluster's history (case 3 in the class comment)
    */
   record Evidence(
       List<ArchiveReport> reports,
@@ -105,15 +121,19 @@ final class OwnershipCheck {
   }
 
   /**
-   * Reads the location, and then asks the groups. The result fails in case 1.
+   * Collects the evidence: searches the archive for its newest segment, and then queries the event
+   * groups. The result fails if the archive has different group ids (case 1 in the class comment).
    *
-   * @param reports those of all nodes that have answered, including this one
+   * @param reports the reports of all nodes that have responded, including this node
    */
   CompletableFuture<Evidence> collect(List<ArchiveReport> reports) {
     return compare(NewestSegment.searchFrom(ArchiveReport.newestSeen(reports), archive), reports);
   }
 
-  /** Asks the groups again only if the location has another end than before. */
+  /**
+   * Searches the archive again, and returns up-to-date evidence. The event groups are queried again
+   * only if the newest segment has changed.
+   */
   CompletableFuture<Evidence> collectAgain(Evidence before) {
     var known = before.end().catalog();
     var end = NewestSegment.searchFrom(known.map(ArchiveCatalog::segmentId), archive);
@@ -128,8 +148,9 @@ final class OwnershipCheck {
             .map(SegmentId::object)
             .filter(archive::hasIntactSegment)
             .map(archive::catalog);
-    // On a server that ignores If-None-Match, a delayed marker can replace another, and hide that
-    // generation from the search. So the segment that the nodes have seen counts too.
+    // Also consider the segment that the nodes have seen, because the search can miss it. On a
+    // server that ignores If-None-Match, a delayed upload of an archive generation's marker can
+    // replace another marker, and hide that generation from the search.
     var found =
         Stream.concat(end.catalog().stream(), lastSeenCatalog.stream())
             .max(Comparator.comparing(ArchiveCatalog::segmentId));
@@ -152,12 +173,16 @@ final class OwnershipCheck {
   }
 
   /**
-   * Runs the checks, and creates the marker of the next generation if they pass.
+   * Runs the checks and, if they pass, starts the next archive generation by creating its marker
+   * object.
    *
    * @param isOverridden whether an operator has just run {@code ctl claim-archive}
-   * @param isUrgent whether a node is stopping, and can't wait to see if another cluster writes
-   * @return empty if the node should try again in the next round
-   * @throws BackupException with the reason {@code REFUSED} if an operator must act
+   * @param isUrgent whether a node is stopping, and cannot wait to see whether another cluster is
+   *     writing
+   * @return the new archive generation, or empty if the node should retry in the archiver's next
+   *     round
+   * @throws BackupException with the reason {@code REFUSED} if a check fails and an operator must
+   *     act
    */
   Optional<ArchiveGeneration> tryBeginGeneration(
       Evidence evidence, boolean isOverridden, boolean isUrgent) {
@@ -178,8 +203,11 @@ final class OwnershipCheck {
   }
 
   /**
-   * Checks cases 2 to 4, and returns the catalog that the next segment should continue. Throws as
-   * {@link #tryBeginGeneration}.
+   * Checks cases 2 to 4 of the class comment, and returns the catalog from which the next segment
+   * continues.
+   *
+   * @throws BackupException with the reason {@code REFUSED} if a check fails and {@code
+   *     isOverridden} is false
    */
   ArchiveCatalog catalogToContinue(Evidence evidence, boolean isOverridden) {
     var reports = evidence.reports();
@@ -195,9 +223,10 @@ final class OwnershipCheck {
     } else if (!isOverridden) {
       throw archive.refused(objection.get());
     }
-    // The operator has overridden the check. If a clone has written, continue from our last
-    // segment, which drops the writes of the clone. If that segment is gone, keep what is there and
-    // record a gap, because it may be all that is left of the older times.
+    // The operator has overridden the check. If a clone has written to the archive, continue from
+    // the last segment that this cluster has seen, which drops the clone's writes. If that segment
+    // is gone, keep the archive's current contents and record a gap, because they may be the only
+    // remaining backup of earlier times.
     var own =
         foreignHistory.isEmpty()
             ? found
@@ -211,14 +240,21 @@ final class OwnershipCheck {
         .withOverrides(overrides.max().orElse(0) + 1);
   }
 
-  /** Case 1, which no operator can override. */
+  /**
+   * Returns the error for an archive with different group ids (case 1 in the class comment). An
+   * operator cannot override this error.
+   */
   static BackupException belongsToAnotherCluster(Archive archive) {
     return archive.refused(
         "belongs to another cluster, or to this one before a restore or a recovery. Set"
             + " pekko-raft.archive.location to a new location.");
   }
 
-  /** Cases 1 and 3: compares the ids and running hashes of the groups with those in the archive. */
+  /**
+   * Compares the id of each event group, and the running hash of its batches, with the values in
+   * the archive (cases 1 and 3 in the class comment). Throws if the ids differ, and returns an
+   * objection if the histories cannot be shown to match.
+   */
   private CompletableFuture<Optional<String>> checkHistory(
       ArchiveCatalog found, ArchivedCluster.Ends groups, List<ArchiveReport> reports) {
     if (found.clusterId() != ArchiveCatalog.clusterIdOf(groups.positions())) {
@@ -240,15 +276,18 @@ final class OwnershipCheck {
     if (failure instanceof SegmentBuilder.Diverged) {
       return CompletableFuture.completedFuture(Optional.of(CLONE_HAS_WRITTEN));
     } else if (failure instanceof SegmentBuilder.MissingBatch) {
-      // The backlog is gone, so no hash can tell.
+      // The replicas no longer retain the batches that follow the end of the archive, so the hashes
+      // cannot be compared. Fall back on the nodes' records.
       return CompletableFuture.completedFuture(checkKnown(found, reports));
     }
     return CompletableFuture.failedFuture(failure);
   }
 
   /**
-   * Detects an idle clone, which adds no batch, but extends the restorable range. Example: the
-   * catalog says that it is complete up to 12:10, but lacks a write of this cluster from 12:05.
+   * Detects that an idle clone has written to the archive. Such a clone adds no batches, so the
+   * hashes still match, but it extends the range of restorable times. For example, the catalog
+   * claims to be complete up to 12:10, but a write that this cluster made at 12:05 is missing from
+   * the archive.
    */
   private static CompletableFuture<Optional<String>> checkNoWriteSkipped(
       ArchiveCatalog found, ArchivedCluster.Ends groups) {
@@ -270,9 +309,10 @@ final class OwnershipCheck {
   }
 
   /**
-   * Whether this cluster has written a segment, by the nodes' records: a running node has begun its
-   * generation, or a node has seen a segment shortly before it. To have seen any segment of the
-   * generation would not do, because an old clone has too.
+   * Returns true if the nodes' reports indicate that this cluster wrote the segment {@code end}:
+   * either a running node started the segment's archive generation, or a node has seen a segment of
+   * that generation that is at most {@link #MAX_UNSEEN_SEGMENTS} before {@code end}. Having seen
+   * just any segment of the generation is not enough, because that is also true of an old clone.
    */
   private static boolean isKnown(SegmentId end, List<ArchiveReport> reports) {
     return reports.stream()
@@ -285,7 +325,10 @@ final class OwnershipCheck {
                         && end.ordinal() - it.ordinal() <= MAX_UNSEEN_SEGMENTS);
   }
 
-  /** Case 2. */
+  /**
+   * Returns an objection if the archive ends before a segment that a node has seen (case 2 in the
+   * class comment).
+   */
   private static Optional<String> checkNothingLost(
       Optional<ArchiveCatalog> found, Optional<SegmentId> lastSeen) {
     return lastSeen
@@ -299,7 +342,11 @@ final class OwnershipCheck {
                     + " is lost for good, run `pekko-raft ctl claim-archive`.");
   }
 
-  /** Case 4. Single nodes move in normal operation, but in a clone all of them have moved. */
+  /**
+   * Returns an objection if at least half of the nodes with a saved record have changed their name
+   * or path (case 4 in the class comment). Individual nodes move during normal operation, but in a
+   * cloned cluster all nodes have moved.
+   */
   private static Optional<String> checkDisksNotMoved(List<ArchiveReport> reports) {
     var moved =
         reports.stream()
@@ -315,9 +362,12 @@ final class OwnershipCheck {
   }
 
   /**
-   * Case 5. A clone of an idle cluster, with the same names and paths, passes all other checks. It
-   * can only notice that the original still uploads segments. Returns false while it waits for
-   * that.
+   * Returns true if no other cluster appears to be writing to the archive (case 5 in the class
+   * comment). Returns false while this node is still watching for new segments, and throws if new
+   * segments keep appearing.
+   *
+   * <p>A clone of an idle cluster that has the same node names and paths passes all other checks.
+   * It can only be detected by the fact that the original cluster is still uploading segments.
    */
   private boolean hasNoOtherArchiver(
       Optional<ArchiveCatalog> found, List<ArchiveReport> reports, boolean isUrgent) {
@@ -336,7 +386,8 @@ final class OwnershipCheck {
     }
     if (nanoTime.getAsLong() - watchedSinceNanos >= quietTime.toNanos()) {
       return true;
-    } else if (advances > 1) { // A deposed archiver may finish one round.
+    } else if (advances > 1) {
+      // A single new segment is tolerated, because a deposed archiver may still finish its round.
       throw archive.refused("is being written by another cluster with the same disks." + ADVICE);
     }
     return isUrgent && advances == 0;

@@ -8,17 +8,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Downloads the next segments while one is applied. A week has 120 000 of them, mostly small, so
- * one request of 20 ms after the other would add 40 minutes to a restore. Not thread-safe.
+ * Downloads the next segments of the backup archive while a restore or a standby applies the
+ * current segment.
+ *
+ * <p>One week of archive has 120,000 segments, most of which are small. Requesting them one after
+ * the other, at 20 ms each, would add 40 minutes to a restore.
+ *
+ * <p>This class is not thread-safe.
  */
 final class ReadAhead {
-  /** Larger segments are read in their turn, which bounds the memory. */
+  /**
+   * The size limit for a segment that is downloaded in advance. Larger segments are read only when
+   * they are needed, which bounds the memory use.
+   */
   private static final int MAX_BYTES = 1 << 20;
 
   private final RestorePlanner planner;
   private final long lastSegment;
 
-  /** The downloads under way, by segment number. A result is empty if the segment is too large. */
+  /**
+   * The downloads that have been started and not yet consumed, by segment number. A download's
+   * result is empty if the segment is too large.
+   */
   private final Map<Long, CompletableFuture<Optional<byte[]>>> downloads = new HashMap<>();
 
   ReadAhead(RestorePlanner planner, long lastSegment) {
@@ -27,8 +38,9 @@ final class ReadAhead {
   }
 
   /**
-   * Returns a segment, and requests the next ones. If its download has failed, {@link
-   * RestorePlanner#read} tries again, and explains the error.
+   * Returns a segment, and starts downloading the following segments unless this segment is large.
+   * If the advance download of the segment has failed, {@link RestorePlanner#read} reads it again,
+   * and throws an error with an explanation if that also fails.
    */
   Archive.StoredSegment read(long segment) {
     var stored = downloaded(segment).orElseGet(() -> planner.read(segment));
@@ -50,7 +62,10 @@ final class ReadAhead {
     }
   }
 
-  /** Uses a thread for each download, because a restore may be abandoned without closing a pool. */
+  /**
+   * Starts downloading a segment on a new thread. A thread pool is not used, because a restore may
+   * be abandoned without anything closing the pool.
+   */
   private CompletableFuture<Optional<byte[]>> download(long segment) {
     return CompletableFuture.supplyAsync(
         () -> planner.archive().contentBelow(MAX_BYTES, planner.catalog().objectOf(segment)),

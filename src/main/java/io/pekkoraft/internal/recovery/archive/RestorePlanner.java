@@ -21,28 +21,38 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plans a restore: for a time or an offset, it chooses the base backup and the last write, and
- * returns the {@link RollForward} that reads them. If that is impossible, its error says why, and
- * what can be restored instead. It needs only the archive, and no running cluster.
+ * Plans a restore from the backup archive. For a given time or offset, it chooses the base backup
+ * (a full backup) and the last write to restore, and returns a {@link RollForward} that reads the
+ * backup and the following segments. If the restore is impossible, the error explains why, and what
+ * can be restored instead. The planner needs only the archive, not a running cluster.
  *
- * <p>Example, for 14:05:00: it finds the {@link TrustedTimeRange} with that time, and the newest
- * {@link BackupChain} that covers it. A binary search over a week's 120 000 segments reads 17
- * catalogs to find the segment of 14:04:59. From there, it reads the writes to find the last one
- * whose timestamp is at most 14:05:00.
+ * <p>A segment is a numbered object with a range of writes. Each segment starts with an {@link
+ * ArchiveCatalog}, the archive's table of contents as of that segment.
  *
- * <p>It keeps the catalog that was the newest at its creation. The methods block, and throw a
- * {@link BackupException}.
+ * <p>For example, to restore to 14:05:00, the planner finds the {@link TrustedTimeRange} that
+ * contains this time, and the newest {@link BackupChain} that covers it. A binary search over one
+ * week's 120,000 segments reads 17 catalogs to find the segment for 14:04:59 (one second earlier,
+ * to allow for clock skew). From there, the planner scans the writes for the last write whose
+ * timestamp is at most 14:05:00.
+ *
+ * <p>A planner keeps using the catalog that was the newest when the planner was created. The
+ * methods block, and throw a {@link BackupException} on failure.
  */
 public final class RestorePlanner {
   private final Archive archive;
 
-  /** Present if a segment after that of the catalog exists, but can't be read. */
+  /**
+   * The read error, if a segment newer than the segment of {@link #catalog} exists but cannot be
+   * read.
+   */
   private final Optional<BackupException> damagedEnd;
 
-  /** The newest catalog that can be read; empty if the location has none. */
+  /** The catalog of the newest readable segment; empty if the archive has no readable segment. */
   private final Optional<ArchiveCatalog> catalog;
 
-  /** Whether the catalog has a usable base backup, without which nothing can be restored. */
+  /**
+   * True if the catalog lists a usable base backup. Nothing can be restored without a base backup.
+   */
   private final boolean hasBase;
 
   private final Consumer<ArchiveDamage> onDamage;
@@ -71,14 +81,17 @@ public final class RestorePlanner {
     this.hasBase = catalog.filter(it -> !it.chains().isEmpty()).isPresent();
   }
 
-  /** The same planner, whose reads also tell a listener of the damage that they find. */
+  /**
+   * Returns a copy of this planner that reports to {@code listener} any missing or corrupt object
+   * that its reads find.
+   */
   public RestorePlanner reportingTo(Consumer<ArchiveDamage> listener) {
     return new RestorePlanner(archive, catalog, damagedEnd, listener);
   }
 
   /**
-   * Looks for the objects that a catalog records as lost, because an operator may have put them
-   * back, and returns a catalog that uses them again.
+   * Checks whether an operator has put back any of the objects that a catalog records as missing,
+   * and returns a copy of the catalog in which these objects are usable again.
    */
   static ArchiveCatalog withRepairedObjects(Archive archive, ArchiveCatalog stored) {
     var inventory = stored.inventory();
@@ -99,17 +112,25 @@ public final class RestorePlanner {
     return archive;
   }
 
-  /** Whether the location has a segment, be it damaged. If not, it may be no archive at all. */
+  /**
+   * Returns true if the location contains at least one segment, even a corrupt segment. If it does
+   * not, the location may not be an archive at all.
+   */
   boolean hasSegments() {
     return catalog.isPresent() || damagedEnd.isPresent();
   }
 
-  /** Whether the catalog has a usable base backup. */
+  /** Returns true if the catalog lists a usable base backup. */
   boolean hasBase() {
     return hasBase;
   }
 
-  /** Throws unless something can be restored. */
+  /**
+   * Returns the catalog on which this planner is based.
+   *
+   * @throws BackupException if nothing can be restored, because there is no readable segment or no
+   *     usable base backup
+   */
   ArchiveCatalog catalog() {
     return catalog
         .filter(it -> hasBase)
@@ -122,12 +143,15 @@ public final class RestorePlanner {
                                 + " in `pekko-raft ctl status`.")));
   }
 
-  /** The times that can be restored, in ascending order. */
+  /** Returns the time ranges that can be restored, in ascending order. */
   public List<RestorableRange> ranges() {
     return catalog.map(ArchiveCatalog::ranges).orElse(List.of());
   }
 
-  /** Plans a restore from the newest base backup that leads to the point. */
+  /**
+   * Plans a restore to {@code point}, starting from the newest suitable base backup from which that
+   * point can be reached.
+   */
   public RollForward to(RestorePoint point) {
     if (point instanceof RestorePoint.AtTime at) {
       return toTime(at.time());
@@ -136,9 +160,12 @@ public final class RestorePlanner {
   }
 
   /**
-   * Whether {@code ctl erase} may have removed data that existed at a time. That command waits
-   * until its deletions are archived, so its note names no segment before them. A missing or
-   * corrupt note counts as an erasure.
+   * Returns true if {@code ctl erase} may have removed data that existed at {@code time}.
+   *
+   * <p>The command writes a note to the archive (see {@link OperatorNotes}), which names the newest
+   * segment. Because the command first waits until the deletions are archived, that segment is
+   * never earlier than the deletions. If the note is missing or corrupt, this method assumes that
+   * data was erased.
    */
   public boolean mayHaveErasedSince(Instant time) {
     var segment = toTime(time).end().segment();
@@ -162,7 +189,8 @@ public final class RestorePlanner {
                     withLastGood(
                         archive.damaged("no complete base backup leads to its newest writes"),
                         end.segment()));
-    // After a jump of the clock, the restore reports the last trusted time, but has all writes.
+    // If the clock has jumped, the restore still includes all writes, but reports the last trusted
+    // time as its time.
     return new RollForward(this, chain.base(), end);
   }
 
@@ -187,8 +215,8 @@ public final class RestorePlanner {
             end -> end.offset() >= offset, chain.base().startSegment(), chain.last().segment());
     var stored = read(segment);
     var end = stored.catalog().end();
-    // The restore reports the time of its last write. If it takes no write from this segment, it
-    // reports the end of the previous segment.
+    // Use the time of the last restored write as the time of the restore. If no write of this
+    // segment is restored, use the time at the end of the previous segment.
     long millis =
         stored.segment().writeMarkers().stream()
             .filter(write -> write.first() <= offset)
@@ -203,7 +231,7 @@ public final class RestorePlanner {
     return new RollForward(this, chain.base(), new ArchivePosition(segment, offset, millis));
   }
 
-  /** The restorable offsets, for an error message. */
+  /** Formats the ranges of restorable offsets for an error message. */
   private String offsets() {
     var ranges = new TreeMap<Long, Long>();
     catalog()
@@ -226,9 +254,11 @@ public final class RestorePlanner {
   }
 
   /**
-   * Finds the last write whose timestamp is at most {@code millis}. Timestamps come from several
-   * nodes, and follow the order of the offsets only within the clock skew. So the search starts
-   * that much earlier, and ends at a write that is that much later.
+   * Returns the position of the last write whose timestamp is at most {@code millis}.
+   *
+   * <p>Timestamps come from several nodes, so their order can differ from the order of the offsets
+   * by up to the clock skew. The search therefore starts at {@code millis} minus the skew, and
+   * stops at a write whose timestamp is later than {@code millis} plus the skew.
    */
   private ArchivePosition positionOf(long millis, TrustedTimeRange range, BackupChain chain) {
     var from = Math.max(range.first().segment(), chain.first().segment());
@@ -249,7 +279,9 @@ public final class RestorePlanner {
           position = new ArchivePosition(end.segment(), write.last(), millis);
         }
       }
-      // A slow commit may be in a later segment. Damage there must not prevent this restore.
+      // Continue with the next segment, because a write whose commit was slow may be stored there.
+      // Once the target time has been reached, however, stop at a missing or corrupt segment
+      // instead of failing the restore.
       var next = end.segment() + 1;
       if (next > to
           || end.millis() > millis + TrustedTimes.MAX_COMMIT_MILLIS
@@ -261,9 +293,10 @@ public final class RestorePlanner {
   }
 
   /**
-   * Finds the first segment whose end meets a condition, by binary search; {@code to} if none does.
-   * A damaged segment counts as a match, so that it does not prevent the restore of an earlier
-   * time.
+   * Returns the number of the first segment from {@code from} to {@code to} whose end position
+   * satisfies {@code isReached}, or {@code to} if there is no such segment. The method uses a
+   * binary search. A missing or corrupt segment counts as a match, so that it does not prevent a
+   * restore to an earlier time.
    */
   private long firstWhere(Predicate<ArchivePosition> isReached, long from, long to) {
     var low = from;
@@ -279,7 +312,10 @@ public final class RestorePlanner {
     return low;
   }
 
-  /** Explains why a time can't be restored, and names the nearest ones that can. */
+  /**
+   * Returns an error that explains why {@code time} cannot be restored, and names the nearest times
+   * that can be restored.
+   */
   private BackupException refusalOf(Instant time) {
     var ranges = ranges();
     var before =
@@ -315,8 +351,9 @@ public final class RestorePlanner {
   }
 
   /**
-   * The newest chain that suits. A chain whose base backup has failed its drill, or was removed by
-   * an operator, is only the last choice.
+   * Returns the newest backup chain that satisfies {@code suits}. A chain is chosen only as a last
+   * resort if its base backup has failed a restore drill (a test restore), or has been removed by
+   * an operator.
    */
   Optional<BackupChain> newestOf(Predicate<BackupChain> suits) {
     var suitable = new ArrayList<>(catalog().chains().stream().filter(suits).toList());
@@ -336,7 +373,10 @@ public final class RestorePlanner {
     }
   }
 
-  /** See {@link #explained}. */
+  /**
+   * Returns the error to report to the operator when reading a segment has failed. See {@link
+   * #explained}.
+   */
   BackupException ofSegment(BackupException error, ArchiveGeneration generation, long segment) {
     return explained(
         error,
@@ -345,19 +385,25 @@ public final class RestorePlanner {
         segment - 1);
   }
 
-  /** See {@link #explained}. */
+  /**
+   * Returns the error to report to the operator when reading a base backup has failed. See {@link
+   * #explained}.
+   */
   BackupException ofBase(BackupException error, BaseBackup base) {
     var damage = new ArchiveDamage(/* isBase= */ true, base.startSegment(), error.getMessage());
     return explained(error, damage, base.generation(), base.first().orElseThrow().segment() - 1);
   }
 
   /**
-   * Explains a failed read to the operator. The object may merely have expired during the restore.
-   * Otherwise the damage is reported, and the error names the last time that does not need the
-   * object.
+   * Turns the error for a missing or corrupt object into an error that helps the operator. Other
+   * errors are returned unchanged.
    *
-   * @param generation the generation of the object
-   * @param lastGood the last segment that can be restored without it
+   * <p>If the object has expired during the restore, the result says so. Otherwise, this method
+   * reports the damage to the listener, and the result names the last time that can be restored
+   * without the object.
+   *
+   * @param generation the archive generation that contains the object
+   * @param lastGood the last segment that can be restored without the object
    */
   private BackupException explained(
       BackupException error, ArchiveDamage damage, ArchiveGeneration generation, long lastGood) {
@@ -400,8 +446,11 @@ public final class RestorePlanner {
   }
 
   /**
-   * Reads and checks each base backup, and the segments from it to the next. Returns the times that
-   * can be restored. Objects that expire meanwhile are no error.
+   * Verifies the archive: reads and checks each base backup, the segments between that backup and
+   * the next, and the snapshots of the machine groups. Objects that expire during the verification
+   * do not cause an error.
+   *
+   * @return the time ranges that can be restored
    */
   public List<RestorableRange> verify(Consumer<BackupProgress> progress) {
     var chains = catalog().chains();

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.recovery.archive;
 import java.time.Instant;
 
 /**
- * The point to which an operator wants to restore: a time, an offset, or the newest write.
- * PostgreSQL calls it the recovery target. The {@link RestorePlanner} finds its position in the
- * archive.
+ * The point to which an operator wants to restore from the backup archive: a time, an offset, or
+ * the newest write. PostgreSQL calls this the recovery target. The {@link RestorePlanner} finds the
+ * corresponding position in the archive.
  */
 public sealed interface RestorePoint {
   record Newest() implements RestorePoint {}
@@ -14,7 +14,10 @@ public sealed interface RestorePoint {
 
   record AtOffset(long offset) implements RestorePoint {}
 
-  /** All that is archived, even if the newest times are uncertain. */
+  /**
+   * Returns the point that includes all archived writes, even if the timestamps of the newest
+   * writes are not trusted.
+   */
   static RestorePoint newest() {
     return new Newest();
   }

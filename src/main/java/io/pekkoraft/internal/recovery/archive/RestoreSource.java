@@ -10,40 +10,49 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The data that a restore or a standby reads: base backups, and the segments after them. An {@link
- * ArchiveTail} reads an archive, and a {@link SingleBackup} is the special case of one base backup
- * without segments.
+ * The data that a restore or a standby cluster reads: base backups (full backups), and the segments
+ * with the writes that follow them. An {@link ArchiveTail} reads this data from a backup archive. A
+ * {@link SingleBackup} is the special case of one base backup without segments. Positions in the
+ * data are given as an {@link ArchiveCut}, which identifies the state of all event groups at one
+ * point.
  *
- * <p>Call {@link #refresh} first. The methods block, throw a {@link BackupException}, and never
- * write to the source. Not thread-safe.
+ * <p>Call {@link #refresh} before reading from the source. The methods block, throw a {@link
+ * BackupException} on failure, and never write to the source. Implementations need not be
+ * thread-safe.
  */
 public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
   /**
-   * The result of planning a restore to a point.
+   * The result of planning a restore to a {@link RestorePoint}.
    *
-   * @param state the data with which the new cluster begins
-   * @param base the base backup of the route, which shows the shape of the former cluster
-   * @param info describes the restored data to the user
+   * @param state identifies the data with which the new cluster starts
+   * @param base the base backup from which the restore starts. Its manifest describes the groups
+   *     and replicas of the former cluster
+   * @param info a description of the restored data for the user
    */
   record Selection(ArchivedState state, Route route, BackupDirectory base, BackupInfo info) {}
 
   /**
-   * The objects that a restore to a point reads.
+   * Describes the data that a restore reads, from which the restore's progress is computed.
    *
    * @param base the folder of the base backup
-   * @param bytesBefore the size of all segments that the archive has received before the route
-   * @param segmentBytes the size of the segments after the base backup
+   * @param bytesBefore the total size of all segments that were uploaded to the archive before the
+   *     first segment that the restore needs
+   * @param segmentBytes the total size of the segments that the restore reads after the base backup
    */
   record Route(String base, long baseBytes, long bytesBefore, long segmentBytes) {
-    /** The progress of the whole restore, when a fraction of the base backup is loaded. */
+    /**
+     * Returns the progress of the whole restore when the given fraction of the base backup has been
+     * loaded.
+     */
     public BackupProgress withinBase(double fraction) {
       return at((long) (fraction * baseBytes));
     }
 
     /**
-     * The progress of the whole restore, when a segment is applied.
+     * Returns the progress of the whole restore after a segment has been applied.
      *
-     * @param archivedBytes see {@link ArchiveTail.Step#archivedBytes}
+     * @param archivedBytes the total size of all segments up to and including that segment; see
+     *     {@link ArchiveTail.Step#archivedBytes}
      */
     public BackupProgress afterSegment(long archivedBytes) {
       return at(baseBytes + Math.max(0, Math.min(segmentBytes, archivedBytes - bytesBefore)));
@@ -56,39 +65,55 @@ public sealed interface RestoreSource permits ArchiveTail, SingleBackup {
 
   ObjectStore store();
 
-  /** Finds the newest segment. */
+  /**
+   * Searches for the newest segment, so that the other methods see data that was added since the
+   * last call.
+   */
   void refresh();
 
-  /** Identifies the data, so that a restore never resumes from another source. */
+  /**
+   * Returns an id of the source's data, which prevents an interrupted restore from resuming with a
+   * different source.
+   */
   long clusterId();
 
-  /** The end of the newest segment. No base backup may lead there. */
+  /**
+   * Returns the position at the end of the newest segment. It is possible that this position cannot
+   * be reached from any base backup.
+   */
   ArchiveCut end();
 
-  /** Plans a restore. The error says what can be restored instead. */
+  /**
+   * Plans a restore to {@code point}. If the point cannot be restored, the exception explains what
+   * can be restored instead.
+   */
   Selection select(RestorePoint point);
 
   /**
-   * The newest base backup that leads to a goal.
+   * Returns the newest base backup from which {@code goal} can be reached, or empty if there is no
+   * such backup.
    *
-   * @param firstSegment the base must need no segment before this one
-   * @param isUsable gets the folder of a base
+   * @param firstSegment excludes base backups that need a segment with a lower number
+   * @param isUsable receives the folder of a base backup, and returns false to exclude that backup
    */
   Optional<ArchiveTail.Base> baseFor(
       ArchiveCut goal, long firstSegment, Predicate<String> isUsable);
 
-  /** Opens the base backup in a folder. */
+  /** Opens the base backup in the given folder. */
   BackupDirectory open(String folder);
 
-  /** Adds to the error of a base backup what can be restored without that backup. */
+  /**
+   * Takes an error from reading the base backup in {@code folder}, and adds an explanation of what
+   * can be restored without that backup, where the source offers an alternative.
+   */
   BackupException explain(BackupException error, String folder);
 
   /**
-   * Reads the next segment on the way to a goal.
+   * Reads the segment that follows {@code from} on the way to {@code goal}.
    *
-   * @return empty if the source does not continue {@code from}, because it has a gap there, has
-   *     expired, or has another history
-   * @throws BackupException with the reason {@code DAMAGED} if that segment is missing or damaged
+   * @return empty if the source does not continue from {@code from}, because the source has a gap
+   *     there, the following segments have expired, or the source has a different history
+   * @throws BackupException with the reason {@code DAMAGED} if the segment is missing or corrupt
    */
   Optional<ArchiveTail.Step> next(ArchiveCut from, ArchiveCut goal);
 }

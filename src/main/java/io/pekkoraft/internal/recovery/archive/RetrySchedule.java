@@ -9,10 +9,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says when a job of the archive runs next, and why its last run has failed. A run begins one
- * interval after the last one began. Each failure doubles that time, up to a limit, and only the
- * first failure is logged. Other threads may call only {@link #failure}; for {@link #hurry}, they
- * use the mailbox of the job.
+ * Schedules the runs of one of the backup archive's jobs, such as the {@link Archiver}, and
+ * remembers why the last run failed.
+ *
+ * <p>A run is due one interval after the previous run started. Each consecutive failure doubles
+ * that delay, up to a limit. Only the first of a series of failures is logged. The exception is an
+ * error with the reason {@code REFUSED}, which needs an operator's action and is logged whenever
+ * the message changes.
+ *
+ * <p>Threads other than the job's may call only {@link #failure} directly. They must call {@link
+ * #hurry} through the job's mailbox (see {@link OffloadedJob}).
  */
 final class RetrySchedule {
   private static final Logger LOG = LoggerFactory.getLogger(RetrySchedule.class);
@@ -28,8 +34,12 @@ final class RetrySchedule {
   private volatile Optional<Throwable> failure = Optional.empty();
 
   /**
-   * @param subject what the job uploads, in the plural, for the log
-   * @param maxIntervals the longest wait after failures, in intervals
+   * Creates a schedule whose first run is due immediately.
+   *
+   * @param subject a plural noun for what the job uploads, such as "segments", which is used in log
+   *     messages
+   * @param maxIntervals the longest delay after repeated failures, as a multiple of {@code
+   *     interval}
    */
   RetrySchedule(String subject, Duration interval, int maxIntervals, LongSupplier nanoTime) {
     this.subject = subject;
@@ -38,12 +48,14 @@ final class RetrySchedule {
     this.nanoTime = nanoTime;
   }
 
-  /** Makes the next run due at once, or at the end of the current one. */
+  /**
+   * Makes the next run due immediately or, if a run is in progress, as soon as that run finishes.
+   */
   void hurry() {
     isHurried = true;
   }
 
-  /** Returns whether a run is due, and if so counts it as begun. */
+  /** Returns true if a run is due, and in that case records that the run has started. */
   boolean beginIfDue() {
     var isDue = nextRun().equals(BackgroundJob.Next.NOW);
     if (isDue) {
@@ -61,9 +73,9 @@ final class RetrySchedule {
   }
 
   /**
-   * Ends a run, and returns when the next one is due.
+   * Records that the current run has finished, and returns when the next run is due.
    *
-   * @param error empty after a success
+   * @param error the reason why the run failed; empty if it succeeded
    */
   BackgroundJob.Next end(Optional<Throwable> error) {
     if (error.filter(this::isNews).isPresent()) {
@@ -88,7 +100,7 @@ final class RetrySchedule {
     return failure.isEmpty() || Archive.isRefusal(error) && !isSame;
   }
 
-  /** Empty after a success. */
+  /** Returns the reason why the last run failed, or empty if it did not fail. */
   Optional<Throwable> failure() {
     return failure;
   }

@@ -15,16 +15,19 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Reads the data of a restore: a base backup, and then one segment after the other up to a
- * position. Verifications, the drill and the scrub read with this class. A restore into data
- * directories takes its plan from it, and applies the same checks in {@link ArchiveTail}.
+ * Reads the data for a restore from the backup archive: first a base backup (a full backup), and
+ * then the segments with the later writes, one after the other, up to a given position. The {@link
+ * RestorePlanner} creates the instances. Archive verification, the restore drill (a test restore)
+ * and the {@link ArchiveScrub} read with this class. A restore into data directories takes only its
+ * plan from this class, and applies the same checks in {@link ArchiveTail}.
  *
- * <p>A segment with the right name and checksum could still come from a clone of the cluster. So
- * each segment must continue the running hash of each group's batches. Example: the base backup
- * ends with batch 910, and the first segment has batches 901 to 930. The hash after its batch 910
- * must equal that of the backup, and only 911 to 930 are applied.
+ * <p>A segment with the right name and checksum could still come from a clone of the cluster. Each
+ * segment must therefore continue the running hash that each event group keeps over its numbered
+ * batches of writes. For example, the base backup ends with batch 910, and the first segment
+ * contains batches 901 to 930. The hash after the segment's batch 910 must equal the hash in the
+ * backup, and only batches 911 to 930 are applied.
  *
- * <p>For one use, by one thread.
+ * <p>An instance can be used only once, and is not thread-safe.
  */
 public final class RollForward {
   private final RestorePlanner planner;
@@ -32,20 +35,24 @@ public final class RollForward {
   private final BaseBackup baseEntry;
   private final BackupDirectory base;
 
-  /** Where the restore ends. An atomic write that has this offset is included as a whole. */
+  /**
+   * The position at which the restore ends. If its offset falls within an atomic write, the whole
+   * write is included.
+   */
   private final ArchivePosition end;
 
-  /** The compressed size of the segments to read, for the progress. */
+  /** The total compressed size of the segments to read, which is used to report progress. */
   private final long bytes;
 
   private State state;
 
   /**
-   * How far the segments are applied. As JSON, it is the {@link #resumeToken}.
+   * Records how far the segments have been applied. The JSON form of this record is the {@link
+   * #resumeToken}.
    *
-   * @param segment the number of the next segment
-   * @param bytes the compressed size of the segments so far
-   * @param positions for each group, the last batch that is applied as a whole
+   * @param segment the number of the next segment to read
+   * @param bytes the total compressed size of the segments that have been read
+   * @param positions for each event group, the last batch that has been applied completely
    */
   private record State(long segment, long bytes, List<BatchPosition> positions) {}
 
@@ -63,12 +70,17 @@ public final class RollForward {
     } catch (BackupException e) {
       throw planner.ofBase(e, baseEntry);
     }
-    // If the last segment is damaged, applyNext() reports that, with the last good instant.
+    // If the last segment is missing or corrupt, estimate the size from the newest catalog instead
+    // of failing here. applyNext() reports the damage later, together with the last time that can
+    // be restored.
     var last = planner.archive().catalogIfIntact(planner.catalog().objectOf(end.segment()));
     this.bytes = last.orElse(planner.catalog()).bytes() - baseEntry.bytesBefore();
   }
 
-  /** For a background task, which already has the catalog, and has chosen the base backup. */
+  /**
+   * Creates an instance for a background task that already has the catalog and has chosen the base
+   * backup.
+   */
   static RollForward of(
       Archive archive, ArchiveCatalog catalog, BaseBackup base, ArchivePosition end) {
     return new RollForward(new RestorePlanner(archive, catalog), base, end);
@@ -78,7 +90,7 @@ public final class RollForward {
     return end;
   }
 
-  /** The offset of the last write that is restored. */
+  /** Returns the offset up to which writes are restored. */
   public long offset() {
     return end.offset();
   }
@@ -87,7 +99,10 @@ public final class RollForward {
     return state.segment();
   }
 
-  /** Where each group is after the steps so far. */
+  /**
+   * Returns, for each event group, the last complete batch in the base backup and the segments that
+   * have been applied so far.
+   */
   List<BatchPosition> positions() {
     return state.positions();
   }
@@ -100,7 +115,11 @@ public final class RollForward {
     return end.millis() == 0 ? baseEntry.time() : Instant.ofEpochMilli(end.millis());
   }
 
-  /** The newest snapshots of the machine groups that are not after the end. */
+  /**
+   * Returns the newest archived snapshots of the machine groups that are not later than the end of
+   * the restore. A restore to the very end of the archive uses the newest snapshots, even if they
+   * are slightly newer than the last segment.
+   */
   public SavedMachines machines() {
     try {
       return new ArchivedMachines(planner.archive())
@@ -124,13 +143,18 @@ public final class RollForward {
   }
 
   /**
-   * @param progress gets the size of each read
+   * Verifies all files of the base backup against their checksums.
+   *
+   * @param progress receives the number of bytes of each read
    */
   void verifyBase(LongConsumer progress) {
     readBase(backup -> backup.verifyFiles(progress));
   }
 
-  /** Lets a caller read the base backup. The error for damage names the last good instant. */
+  /**
+   * Passes the base backup to {@code reader}. If the reader finds a missing or corrupt file, the
+   * exception is extended with the last time that can be restored without this backup.
+   */
   public void readBase(Consumer<BackupDirectory> reader) {
     try {
       reader.accept(base);
@@ -139,7 +163,12 @@ public final class RollForward {
     }
   }
 
-  /** Passes on the changes of the next segment. Returns false after the last segment. */
+  /**
+   * Reads and checks the next segment, and passes its changes to {@code receiver}, together with
+   * the number of their event group.
+   *
+   * @return true if more segments follow, or false if this was the last segment
+   */
   public boolean applyNext(BiConsumer<Integer, Mutations> receiver, LongConsumer progress) {
     var stored = segments.read(state.segment());
     var segment = linked(stored.segment());
@@ -153,13 +182,17 @@ public final class RollForward {
     return !isLast;
   }
 
-  /** Reads and checks the next segment, and discards its writes. Returns false after the last. */
+  /**
+   * Reads and checks the next segment, and discards its writes. Returns false if this was the last
+   * segment.
+   */
   boolean verifyNext(LongConsumer progress) {
     return applyNext((group, changes) -> {}, progress);
   }
 
   /**
-   * Checks that a segment continues the batches so far, and drops those that are already applied.
+   * Checks that a segment continues the batches that have been applied so far, and returns the
+   * segment without those batches.
    */
   private ArchiveSegment linked(ArchiveSegment stored) {
     return stored
@@ -176,7 +209,10 @@ public final class RollForward {
                     state.segment()));
   }
 
-  /** Describes the segments so far, so that the scrub can {@link #resume} after a restart. */
+  /**
+   * Returns a token that records how far the segments have been read, so that the {@link
+   * ArchiveScrub} can {@link #resume} after a restart.
+   */
   String resumeToken() {
     return RecordJson.tree(state).toString();
   }

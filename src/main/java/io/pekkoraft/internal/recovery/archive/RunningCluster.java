@@ -41,9 +41,17 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The {@link ArchivedCluster} of a real node. It has both sides of the archive's requests between
- * nodes: it asks the others for their reports, the positions of their replicas and their backlogs,
- * and it answers the same requests from them. Thread-safe.
+ * The implementation of {@link ArchivedCluster} for a real node, through which the backup archive
+ * accesses the cluster.
+ *
+ * <p>This class implements both sides of the archive's requests between nodes. It asks the other
+ * nodes for their {@link ArchiveReport}s, for the last batch of writes that each of their replicas
+ * has applied, and for their backlogs, and it answers the same requests from them. A
+ * <em>backlog</em> consists of the batches that a replica retains until they have been archived.
+ * The <em>archiver</em> is the node that uploads to the archive, which is the leader of the first
+ * event group.
+ *
+ * <p>This class is thread-safe.
  */
 final class RunningCluster implements ArchivedCluster {
 
@@ -64,17 +72,23 @@ final class RunningCluster implements ArchivedCluster {
   private final TypedService<ArchiveDamage, Empty> damages;
   private final TypedService<Empty, Boolean> baseRequests;
 
-  /** What a request for a node's report asks for. */
+  /**
+   * The kind of a request for a node's {@link ArchiveReport}. Some kinds also ask the node to take
+   * an action.
+   */
   enum Kind {
     REPORT,
-    /** Also asks the archiver for a round at once. */
+    /** Requests the report, and also asks the archiver to start an upload round immediately. */
     AWAITED_REPORT,
-    /** Also passes on an operator's override of the {@link OwnershipCheck}. */
+    /**
+     * Requests the report, and also passes an operator's override of the {@link OwnershipCheck} to
+     * the archiver.
+     */
     @JsonProperty("CONSENT")
     OVERRIDE
   }
 
-  /** The reply to that request; empty while the node starts. */
+  /** The reply to a request for a node's report. The report is empty while the node is starting. */
   private record Report(Optional<ArchiveReport> report) {}
 
   private record BacklogRead(BatchPosition after, int maxBytes) {}
@@ -82,23 +96,34 @@ final class RunningCluster implements ArchivedCluster {
   private record OwnPeer(int group, PeerId peer) {}
 
   /**
-   * @param isApplied whether the position includes the whole log of the peer
+   * Reports the last batch that a replica of an event group has applied.
+   *
+   * @param isApplied whether {@code position} is known to include the whole Raft log of the
+   *     replica's peer; see {@link RunningCluster#hasAppliedItsLog}
    */
   private record Replica(int group, BatchPosition position, boolean isApplied) {}
 
   /**
-   * @param node empty for this node
+   * The report of a replica, together with the node that sent it.
+   *
+   * @param node the address of the node; empty for this node
    */
   private record ReplicaOnNode(Optional<Address> node, Replica report) {}
 
-  /** What the archive of this node does for the others. No method blocks. */
+  /** Handles the archive-related requests that this node receives. The methods must not block. */
   interface Requests {
-    /** Also does what else the request asks for. Empty while the node starts. */
+    /**
+     * Returns this node's report, and performs the additional action that the kind of request asks
+     * for. Returns empty while the node is starting.
+     */
     Optional<ArchiveReport> report(Kind request);
 
     void onDamage(ArchiveDamage damage);
 
-    /** Returns whether this node has recorded the request. */
+    /**
+     * Handles a request for a new base backup. The result is true if this node is the archiver and
+     * has recorded the request.
+     */
     CompletionStage<Boolean> requestBase();
   }
 
@@ -176,7 +201,10 @@ final class RunningCluster implements ArchivedCluster {
         .filter(it -> isThisNode(placement.nodeOf(it.peer())));
   }
 
-  /** Blocks. */
+  /**
+   * Returns the last batch that a replica on this node has applied, if the replica is available.
+   * This method blocks.
+   */
   private Optional<BatchPosition> positionOf(OwnPeer own) {
     return NodeStore.ifUsed(system)
         .flatMap(store -> store.position(Placement.groupName(own.group()), own.peer()));
@@ -187,7 +215,10 @@ final class RunningCluster implements ArchivedCluster {
         .thenApply(all -> all.stream().flatMap(Optional::stream).toArray(Replica[]::new));
   }
 
-  /** Reads the position after the status of the peer, so it has all that was applied. */
+  /**
+   * Returns the report for a replica on this node. The position is read after the peer's status, so
+   * that the position includes everything that the status shows as applied.
+   */
   private CompletionStage<Optional<Replica>> replicaOf(OwnPeer own) {
     var status = placement.group(own.group()).admin().status(own.peer()).toCompletableFuture();
     return clock
@@ -202,9 +233,13 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   /**
-   * If this holds for a majority of a group, one of them has applied each committed batch, because
-   * each is in a log of any majority. Asking only the leader would not do: a new leader may not
-   * have applied the last batch yet, and a deposed one lacks the latest.
+   * Returns true if the peer is a leader or follower that has lost no data and has applied its
+   * whole log.
+   *
+   * <p>If this is true for a majority of a group, the most advanced of these peers has applied
+   * every committed batch, because every majority includes a peer whose log contains that batch.
+   * Asking only the leader would not be enough: a new leader may not have applied the last batch
+   * yet, and a deposed leader does not have the latest batches.
    */
   static boolean hasAppliedItsLog(RaftStatus peer) {
     return (peer.role() == RaftStatus.Role.LEADER || peer.role() == RaftStatus.Role.FOLLOWER)
@@ -220,21 +255,27 @@ final class RunningCluster implements ArchivedCluster {
         node -> reports.call(node, kind, SURVEY_TIMEOUT).thenApply(it -> it.report().stream()));
   }
 
-  /** Passes an operator's override to this node and to each possible archiver. */
+  /**
+   * Sends an operator's override of the {@link OwnershipCheck} to this node and to every node that
+   * may be the archiver.
+   */
   void broadcastOverride() {
     allCandidates().forEach(node -> reports.call(node, Kind.OVERRIDE, SURVEY_TIMEOUT));
   }
 
   /**
-   * Tells this node and each possible archiver of damage. If the message is lost, the scrub finds
-   * the damage later.
+   * Reports a missing or corrupt archive object to this node and to every node that may be the
+   * archiver. If the message is lost, the {@link ArchiveScrub} finds the damage later.
    */
   CompletableFuture<?> broadcastDamage(ArchiveDamage damage) {
     return answersOf(
         allCandidates(), node -> damages.call(node, damage, SURVEY_TIMEOUT).thenApply(Stream::of));
   }
 
-  /** Asks nodes at once, and leaves out those that do not answer. */
+  /**
+   * Sends a request to the nodes in parallel, and collects the responses. Nodes that fail or do not
+   * respond are left out.
+   */
   private static <T> CompletableFuture<List<T>> answersOf(
       Stream<Optional<Address>> nodes,
       Function<Optional<Address>, CompletableFuture<Stream<T>>> request) {
@@ -242,7 +283,10 @@ final class RunningCluster implements ArchivedCluster {
     return CompletionStages.all(replies).thenApply(all -> all.stream().flatMap(it -> it).toList());
   }
 
-  /** Asks each node that may be the archiver, and tells whether one has recorded the request. */
+  /**
+   * Requests a new base backup from every node that may be the archiver. The result is true if one
+   * of these nodes has recorded the request.
+   */
   CompletionStage<Boolean> requestBase() {
     return allCandidates()
         .map(node -> baseRequests.call(node, new Empty(), TIMEOUT).exceptionally(silent -> false))
@@ -254,7 +298,10 @@ final class RunningCluster implements ArchivedCluster {
     return Stream.concat(Stream.of(THIS_NODE), otherCandidates());
   }
 
-  /** The other nodes that may be the archiver: those with a replica of the first group. */
+  /**
+   * Returns the other nodes that may be the archiver, which are the nodes with a replica of the
+   * first event group.
+   */
   private Stream<Optional<Address>> otherCandidates() {
     return placement.peers(0).stream()
         .map(placement::nodeOf)
@@ -262,21 +309,27 @@ final class RunningCluster implements ArchivedCluster {
         .distinct();
   }
 
-  /** Whether this node needs no other to write the archive. */
+  /**
+   * Returns true if this node can write the archive without any other node, because it is the
+   * leader and only peer of every event group.
+   */
   boolean isAlone() {
     return groups().stream()
         .allMatch(
             group -> data.writers().of(group).isLeading() && placement.peers(group).size() == 1);
   }
 
-  /** How far this node's replicas are. Blocks. */
+  /**
+   * Returns the last batch that each event group replica on this node has applied. This method
+   * blocks.
+   */
   List<BatchPosition> ownPositions() {
     return ownPeers().flatMap(own -> positionOf(own).stream()).toList();
   }
 
   /**
-   * Whether this node's backlog shows that no write lies between a catalog and some positions.
-   * Blocks.
+   * Returns true if this node's backlog shows that the batches between the end of the catalog
+   * {@code from} and the positions {@code to} contain no writes. This method blocks.
    */
   boolean hasNoWrites(ArchiveCatalog from, List<BatchPosition> to) {
     return to.stream()
@@ -334,12 +387,20 @@ final class RunningCluster implements ArchivedCluster {
         answers.stream().map(replica -> backlogOn(replica.node())).toList());
   }
 
-  /** A majority only vouches for this one; see {@link #hasAppliedItsLog}. */
+  /**
+   * Returns the position with the highest batch number. When a majority of the replicas has applied
+   * its logs, only this position is known to include all committed batches; see {@link
+   * #hasAppliedItsLog}.
+   */
   static BatchPosition newestOf(List<BatchPosition> positions) {
     return Collections.max(positions, Comparator.comparingLong(BatchPosition::batch));
   }
 
-  /** The caller hashes each page, which must not take the thread of a connection. */
+  /**
+   * Returns a reader for the backlog on a node. The results complete on the blocking dispatcher,
+   * because the caller hashes each page of batches, and that work must not occupy a connection's
+   * thread.
+   */
   private BacklogReader backlogOn(Optional<Address> node) {
     return (after, maxBytes) ->
         backlogs

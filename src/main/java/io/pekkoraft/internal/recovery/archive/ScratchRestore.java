@@ -25,9 +25,13 @@ import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /**
- * Restores event groups into a {@link ScratchArea} directory, and reads them there: for the restore
- * drill, and for one entity as of a time. Only the command line uses this class. The methods block,
- * and throw a {@link BackupException}. For one use.
+ * Restores event groups into a temporary directory (a {@link ScratchArea}), and reads them there.
+ * The command-line tool, which is the only user of this class, needs this for two purposes: the
+ * restore drill, which is a test restore that proves that a backup is usable, and reading a single
+ * entity as it was at a given time.
+ *
+ * <p>The methods block, and throw a {@link BackupException} on failure. An instance can be used
+ * only once.
  */
 public final class ScratchRestore {
   private final ScratchArea scratch;
@@ -36,7 +40,9 @@ public final class ScratchRestore {
   private long doneBytes;
 
   /**
-   * @param progress may throw, which cancels the restore
+   * Creates an instance that restores into {@code scratch}.
+   *
+   * @param progress receives progress updates. It may throw an exception to cancel the restore
    */
   public ScratchRestore(ScratchArea scratch, Consumer<BackupProgress> progress) {
     this.scratch = scratch;
@@ -51,9 +57,10 @@ public final class ScratchRestore {
   }
 
   /**
-   * Reads one entity as it was at a time. Of the segments, only that entity is kept.
+   * Reads one entity as it was at {@code time}. The method restores the entity's event group from
+   * the base backup, and then applies only that entity's changes from the archive's segments.
    *
-   * @param maxBytes the limit for the entity in memory
+   * @param maxBytes the maximum size of the entity in memory
    */
   public EntityCopy entity(
       RestorePlanner planner, String persistenceId, Instant time, long maxBytes) {
@@ -86,7 +93,8 @@ public final class ScratchRestore {
   }
 
   /**
-   * Restores each event group of a single backup, reads all of its records, and returns its time.
+   * Runs the restore drill on a single backup: restores each event group, and reads all of its
+   * records. Returns the time of the backup.
    */
   public Instant drill(BackupDirectory backup) {
     totalBytes = backup.info().bytes();
@@ -98,12 +106,13 @@ public final class ScratchRestore {
   }
 
   /**
-   * Runs the restore drill: restores the newest state of each event group, reads all of its
-   * records, and stores the result in the archive. Checksums alone would not show that RocksDB can
-   * open the files, or that an entity still has all of its events.
+   * Runs the restore drill on an archive: restores the newest state of each event group, reads all
+   * of its records, and stores the result in the archive. Verifying checksums alone would not show
+   * that RocksDB can open the files, or that an entity still has all of its events.
    *
-   * <p>A failure that says nothing about the archive, such as a full disk or a timeout, is thrown
-   * without being stored. So it neither blocks the expiry nor counts as a drill.
+   * <p>A failure that does not indicate a problem with the archive, such as a full disk or a
+   * timeout, is thrown without being stored. Such a failure therefore neither blocks the expiry of
+   * old backups nor counts as a drill.
    *
    * @return the time that was restored
    * @throws BackupException with the reason {@code DAMAGED} if the drill has failed
@@ -118,7 +127,8 @@ public final class ScratchRestore {
       base = Optional.empty();
       failure = Optional.of(withoutBase(archive));
     } else {
-      var end = planner.catalog().end(); // Throws for an empty location, which gets no report.
+      // This throws for an empty location, so that no report is stored there.
+      var end = planner.catalog().end();
       base = planner.newestOf(it -> it.last().equals(end)).map(BackupChain::base);
       failure = Archive.damageOf(() -> restoreAll(planner));
     }
@@ -128,7 +138,9 @@ public final class ScratchRestore {
             clock.instant().truncatedTo(ChronoUnit.MILLIS),
             failure.map(BackupException::getMessage),
             damage.stream().findFirst());
-    // An interrupted command deletes its scratch directory, and the missing files look like damage.
+    // Let the progress callback throw now if the command was interrupted, so that no report is
+    // stored. An interrupted command deletes its scratch directory, and the missing files would be
+    // reported as damage.
     advance(0);
     store(report, archive);
     if (failure.isPresent()) {
@@ -151,8 +163,12 @@ public final class ScratchRestore {
   }
 
   /**
-   * Only its owner can read a file of the archive. If root's cron job stored a report, the nodes
-   * could not read it, and their own user could not store any further report.
+   * Throws if the archive is a directory that belongs to a different operating system user than the
+   * user of this process.
+   *
+   * <p>A file in the archive is readable only by its owner. If a cron job that runs as root stored
+   * a drill report, the nodes could not read the report, and the nodes' own user could not store
+   * any further reports.
    */
   private static void requireUserOfNodes(Archive archive) {
     if (archive.store() instanceof DirectoryStore directory) {
@@ -183,7 +199,10 @@ public final class ScratchRestore {
     }
   }
 
-  /** One group after the other, because the whole store may not fit on one disk. */
+  /**
+   * Restores and reads the event groups one after the other, because the whole event store may not
+   * fit on one disk.
+   */
   private void restoreAll(RestorePlanner planner) {
     var plan = planner.to(RestorePoint.newest());
     totalBytes = plan.base().info().bytes() + plan.groups() * plan.bytes();
@@ -224,7 +243,10 @@ public final class ScratchRestore {
     }
   }
 
-  /** The cause may name an entity, so it is left out of the message that the archive keeps. */
+  /**
+   * Returns the error for a restored group whose records cannot be read. The message is stored in
+   * the archive, so it does not include the message of {@code cause}, which may name an entity.
+   */
   private static BackupException unreadable(int group, RuntimeException cause) {
     return new BackupException(
         BackupException.Reason.DAMAGED,

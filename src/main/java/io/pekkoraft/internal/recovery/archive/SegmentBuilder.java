@@ -15,20 +15,28 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Builds one {@link ArchiveSegment}: fetches the batches that the archive lacks from the backlogs
- * of the replicas, and checks that they continue its running hashes.
+ * Builds one {@link ArchiveSegment}, the next object to upload to the backup archive, for the
+ * {@link UploadPlanner}.
+ *
+ * <p>Each event group commits its writes in numbered batches, and keeps a running hash over them.
+ * Each replica retains the batches that have not been archived yet in its <em>backlog</em>. The
+ * builder fetches these batches from the backlogs, and checks that they continue the running hashes
+ * recorded in the archive.
  *
  * <p>After an outage, the backlogs can be far larger than a segment. Reading one group after the
- * other would fill the segment with the first group, but a segment must have the writes of all
- * groups up to one offset. So the builder always fetches from the group that is furthest behind.
- * Example: the segment is full when group 0 is read up to offset 7000, and group 1 up to 6500. It
- * then ends at 6500, and is <em>partial</em>. For one use. It fetches one page at a time, so its
- * callbacks never run at once.
+ * other would fill the segment with the first group's writes, but a segment must contain the writes
+ * of all groups up to the same offset. The builder therefore always fetches from the group that is
+ * furthest behind. For example, the segment becomes full when group 0 has been read up to offset
+ * 7000, and group 1 up to 6500. The segment then ends at 6500, and is called <em>partial</em>,
+ * because it leaves writes for the next segment.
+ *
+ * <p>An instance can be used only once. It fetches one page of batches at a time, so its callbacks
+ * never run concurrently.
  */
 final class SegmentBuilder {
   private static final int MAX_PAGE_BYTES = 256 << 10;
 
-  /** The offset up to which the writes are already archived. */
+  /** The offset up to which the writes have already been archived. */
   private final long from;
 
   /** The last archived batch of each group. */
@@ -37,14 +45,20 @@ final class SegmentBuilder {
   private final int maxBytes;
   private final List<Cursor> cursors;
 
-  /** The size of the batches that were fetched so far. */
+  /** The total size of the batches that have been fetched so far. */
   private long bytes;
 
   private boolean isPartial;
 
-  /** No replica that answers has kept the next batch of a group. */
+  /**
+   * Signals that none of the responding replicas of a group has retained the next batch that the
+   * archive needs.
+   */
   static final class MissingBatch extends RuntimeException {
-    /** Whether that holds for all replicas of the group. */
+    /**
+     * True if all replicas of the group have responded, so that no unreachable replica can still
+     * have the batch.
+     */
     final boolean haveAllAnswered;
 
     MissingBatch(int group, long batch, boolean haveAllAnswered) {
@@ -53,7 +67,7 @@ final class SegmentBuilder {
     }
   }
 
-  /** The archive has batches that this cluster has not committed. */
+  /** Signals that the archive contains batches that this cluster has not committed. */
   static final class Diverged extends RuntimeException {
     Diverged() {
       super("The archive has writes that this cluster has not made.");
@@ -61,7 +75,9 @@ final class SegmentBuilder {
   }
 
   /**
-   * @param maxBytes a segment ends at about this size before compression
+   * Creates a builder for the segment that follows {@code catalog}.
+   *
+   * @param maxBytes the approximate size, before compression, at which the segment is full
    */
   SegmentBuilder(ArchiveCatalog catalog, List<ArchivedCluster.Survey> surveys, int maxBytes) {
     this.from = catalog.end().offset();
@@ -79,8 +95,9 @@ final class SegmentBuilder {
   }
 
   /**
-   * Checks that the archive ends in this cluster's history. It throws or fails with {@link
-   * Diverged} if not, and with {@link MissingBatch} if the backlogs can't tell.
+   * Checks that the last batches in the archive are part of this cluster's history. If they are
+   * not, the method throws {@link Diverged}, or the result fails with it. The result fails with
+   * {@link MissingBatch} if the backlogs no longer contain the batches that the check needs.
    */
   static CompletableFuture<?> requireOwnHistory(
       ArchiveCatalog catalog, ArchivedCluster.Ends groups) {
@@ -90,7 +107,8 @@ final class SegmentBuilder {
   }
 
   /**
-   * The first write of each group that the archive lacks. Fails as {@link #requireOwnHistory} does.
+   * Returns, for each group that has unarchived writes, the first of these writes. The method fails
+   * in the same way as {@link #requireOwnHistory}.
    */
   static CompletableFuture<List<Mutations.WriteMarker>> firstWritesAfter(
       ArchiveCatalog catalog, ArchivedCluster.Ends groups) {
@@ -109,8 +127,9 @@ final class SegmentBuilder {
   }
 
   /**
-   * Whether the archive is known to have all batches. A batch that completes no write counts too:
-   * it may have parts of an abandoned write, and leaves the backlogs only when it is archived.
+   * Returns true if the archive is known to contain all committed batches. Even a batch that
+   * completes no write has to be archived, because it may contain parts of an abandoned write, and
+   * is removed from the backlogs only after it has been archived.
    */
   boolean isIdle() {
     return cursors.stream()
@@ -118,10 +137,11 @@ final class SegmentBuilder {
   }
 
   /**
-   * Builds the segment up to the offset {@code target}, or less if it is full.
+   * Builds the segment with the writes up to the offset {@code target}. The segment may end
+   * earlier; see {@link #isPartial}.
    *
-   * @param fences the last batch of each group, read after all writes up to {@code target} were
-   *     committed
+   * @param fences the fence of each group, which identifies the group's last batch. The fences must
+   *     have been read after all writes up to {@code target} were committed
    */
   CompletableFuture<ArchiveSegment> build(long target, List<Fence> fences) {
     return upTo(fences).build(target);
@@ -147,8 +167,9 @@ final class SegmentBuilder {
   }
 
   /**
-   * Whether the segment lacks a write that ends before its target. Either it was full, or it had to
-   * end before an atomic write of another group that crosses the target.
+   * Returns true if the built segment omits a write that ends at or before the target offset. This
+   * happens if the segment was full, or if it had to end before another group's atomic write that
+   * spans the target offset.
    */
   boolean isPartial() {
     return isPartial;
@@ -161,19 +182,22 @@ final class SegmentBuilder {
         from, to, perGroup.stream().map(fetched -> fetched.through(to)).toList());
   }
 
-  /** Reads the batches of one group. */
+  /** Fetches the batches of one event group from the backlogs of its replicas. */
   private final class Cursor {
     private final int group;
     private final ArchivedCluster.Survey survey;
     private final GroupBatches fetched;
 
-    /** The position after the fetched batches. */
+    /** The position after the last fetched batch. */
     private BatchPosition end;
 
-    /** The highest offset in the fetched batches; at least {@code from}. */
+    /** The highest offset in the fetched batches, or {@code from} if that is higher. */
     private long lastOffset = from;
 
-    /** The group's last committed batch, after which nothing more is fetched. */
+    /**
+     * The number of the group's last committed batch. Fetching stops once this batch has been
+     * fetched.
+     */
     private long lastBatch;
 
     Cursor(int group, ArchivedCluster.Survey survey) {
@@ -184,8 +208,10 @@ final class SegmentBuilder {
     }
 
     /**
-     * Sets the last batch. If the archive is already there or beyond, it must match exactly;
-     * otherwise a clone of this cluster has written it.
+     * Sets the last batch to fetch to the last batch in the group's fence. If the archive has
+     * already reached or passed that batch, the archive's position must equal the fence's position.
+     * Otherwise, a clone of this cluster has written to the archive, and this method throws {@link
+     * Diverged}.
      */
     void readUpTo(Fence fence) {
       lastBatch = fence.lastBatch();
@@ -195,7 +221,8 @@ final class SegmentBuilder {
     }
 
     /**
-     * The offset up to which all writes of the group are fetched; unlimited after its last batch.
+     * Returns the offset up to which all writes of the group have been fetched, or {@code
+     * Long.MAX_VALUE} once the group's last batch has been fetched.
      */
     long completeUpTo() {
       return end.batch() >= lastBatch ? Long.MAX_VALUE : lastOffset;
@@ -223,7 +250,10 @@ final class SegmentBuilder {
       }
     }
 
-    /** Asks one replica after the other, because each may have dropped its backlog. */
+    /**
+     * Fetches the next page of batches, starting with the replica at the given index. The replicas
+     * are tried one after the other, because any of them may have dropped its backlog.
+     */
     private CompletableFuture<RetainedBatches.Page> nextPage(int replica) {
       if (replica == survey.backlogs().size()) {
         return CompletableFuture.failedFuture(whyNoPage());

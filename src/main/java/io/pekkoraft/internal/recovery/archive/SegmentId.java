@@ -3,16 +3,20 @@ package io.pekkoraft.internal.recovery.archive;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 /**
- * Identifies a segment, so that nodes can tell each other how far they have seen the archive come.
+ * Identifies a segment (one uploaded object with a range of writes) in the backup archive. The
+ * nodes exchange these ids to tell each other the newest segment that they have seen.
  *
- * <p>Ids are ordered by {@code overrides} first, because an override may continue from an earlier
- * segment. Example: the bucket is lost at segment 500, and an operator runs {@code ctl
- * claim-archive}. The new segment 1 must count as newer than the 500 that the nodes remember.
+ * <p>Ids are ordered by {@code overrides} first and by segment number second, because after an
+ * operator has overridden the {@link OwnershipCheck}, the archive may continue from an earlier
+ * segment. For example, the bucket is lost at segment 500, and an operator runs {@code ctl
+ * claim-archive}. The new segment 1 must then count as newer than the segment 500 that the nodes
+ * remember.
  *
- * @param overrides see {@link ArchiveCatalog#overrides}
- * @param segment its number in the whole archive, from 1
- * @param generation the generation that has it
- * @param ordinal its number within that generation, from 1
+ * @param overrides the number of times that an operator has overridden the ownership check; see
+ *     {@link ArchiveCatalog#overrides}
+ * @param segment the number of the segment within the whole archive, starting at 1
+ * @param generation the archive generation that contains the segment
+ * @param ordinal the number of the segment within its archive generation, starting at 1
  */
 record SegmentId(
     @JsonProperty("consents") long overrides,

@@ -15,17 +15,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps all nodes running during a shutdown of the whole cluster, until the archive has the last
- * commands of the machine groups.
+ * A job that keeps all nodes running during a shutdown of the whole cluster, until the backup
+ * archive contains the last commands of the machine groups (the groups of {@code ClusterRaft}).
  *
- * <p>The archive normally takes a snapshot of a machine group only every few minutes, and a
- * snapshot needs the group's quorum. Without this job, a restore after an orderly shutdown would
- * lack those minutes. Each stopping node runs the job. It ends at once if another node keeps
- * running, as in a rolling restart. Otherwise the first node has the archiver upload everything,
- * and then releases the others.
+ * <p>The archive normally receives a snapshot of a machine group only every few minutes, and taking
+ * a snapshot needs the group's quorum. Without this job, a restore after an orderly shutdown would
+ * be missing the commands of those minutes.
  *
- * <p>The job closes no node and declares no {@link FinalSegment}, so the next start does not need
- * the archive.
+ * <p>Each stopping node runs the job. The job finishes immediately if another node keeps running,
+ * as in a rolling restart, or if a group has already lost its majority. Otherwise, the first node
+ * in an order that all nodes share asks the archiver (the node that writes the archive) to upload
+ * everything, and then lets the other nodes continue their shutdown.
+ *
+ * <p>Unlike {@code ctl close}, the job does not close any node for writes and does not declare a
+ * {@link FinalSegment}. The nodes therefore do not need the archive in order to start again.
  */
 final class ShutdownUpload implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownUpload.class);
@@ -36,7 +39,11 @@ final class ShutdownUpload implements BackgroundJob {
   private final ClosingNodes nodes;
   private final CompletableFuture<Done> result = new CompletableFuture<>();
 
-  /** The round in progress. It completes with true if this node may go on with its shutdown. */
+  /**
+   * The attempt that is in progress, which queries the nodes and possibly requests the upload. It
+   * completes with true if this node may continue its shutdown, or with false if the job must try
+   * again.
+   */
   private Optional<CompletableFuture<Boolean>> round = Optional.empty();
 
   private int failures;
@@ -45,7 +52,10 @@ final class ShutdownUpload implements BackgroundJob {
     this.nodes = nodes;
   }
 
-  /** Completes when this node may go on with its shutdown. Completing it ends the job. */
+  /**
+   * Returns a future that completes when this node may continue its shutdown. The caller can stop
+   * the job by completing the future.
+   */
   CompletableFuture<Done> result() {
     return result;
   }
@@ -85,7 +95,8 @@ final class ShutdownUpload implements BackgroundJob {
     if (nodes.whyNoMajority(present).isPresent() || isAny(present, Progress.RUNNING)) {
       return completedFuture(true);
     }
-    // An application that is stopping may still write, and the other nodes wait for the first one.
+    // Keep waiting while the application on any node is still stopping, because it may still write.
+    // Only the first node requests the upload, and the other nodes wait for it.
     if (present.isEmpty()
         || isAny(present, Progress.STOPPING)
         || !nodes.isThisNode(present.get(0))) {

@@ -13,8 +13,9 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Presents a single backup as an archive with one base backup and no segments, so that the same
- * code restores both. Its only cut is the instant of the backup. Immutable.
+ * Presents a single backup as a backup archive with one base backup and no segments, so that the
+ * same code can restore both backups and archives. The only point that can be restored is the
+ * instant of the backup. This class is immutable.
  */
 public final class SingleBackup implements RestoreSource {
   private final BackupDirectory backup;
@@ -39,10 +40,13 @@ public final class SingleBackup implements RestoreSource {
 
   @Override
   public void refresh() {
-    // A backup never changes.
+    // There is nothing to refresh, because a backup never changes.
   }
 
-  /** Two backups of one cluster have different ids, because neither continues the other. */
+  /**
+   * Returns an id that is derived from the id of the backup. Two backups of the same cluster have
+   * different ids, because a restore that started from one backup cannot resume with the other.
+   */
   @Override
   public long clusterId() {
     return UUID.nameUUIDFromBytes(info.id().getBytes(UTF_8)).getMostSignificantBits();

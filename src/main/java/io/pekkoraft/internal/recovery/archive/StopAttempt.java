@@ -18,20 +18,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes a cluster for writes, and declares a {@link FinalSegment}.
+ * The job behind {@code ctl close}. It closes a cluster for writes, and declares a {@link
+ * FinalSegment} in the backup archive, so that a standby cluster can take over without losing an
+ * acknowledged write.
  *
- * <p>The last segment of a silent archive proves nothing, because a cluster that is cut off from
- * its archive looks stopped. So the nodes first promise to acknowledge no further write ({@link
- * DurableWriteGate}), and only a segment that begins after that is declared final. The nodes that
- * answer must have a majority of each group; see {@link io.pekkoraft.internal.core.group.WriteGate}
- * for the others.
+ * <p>The fact that no new segments arrive in the archive does not prove that the archive is
+ * complete, because a cluster that is cut off from its archive looks the same as a stopped cluster.
+ * The nodes therefore first promise durably not to acknowledge any further writes ({@link
+ * DurableWriteGate}), and only a segment that is started after that promise is declared final.
+ *
+ * <p>The nodes that respond must hold a majority of each group. {@link
+ * io.pekkoraft.internal.core.group.WriteGate} explains why the remaining nodes cannot acknowledge
+ * writes either.
  */
 final class StopAttempt implements BackgroundJob {
   private static final Logger LOG = LoggerFactory.getLogger(StopAttempt.class);
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
 
-  /** How long a state waits for an election. */
+  /**
+   * How long the job waits in one state for a missing leader or archiver, for example during an
+   * election, before the attempt fails.
+   */
   static final Duration PATIENCE = Duration.ofSeconds(10);
 
   private static final int MAX_FAILURES = 3;
@@ -46,7 +54,10 @@ final class StopAttempt implements BackgroundJob {
   private long enteredNanos;
   private int failures;
 
-  /** The request of the current state; empty until it is sent, and when it is to be repeated. */
+  /**
+   * The request of the current state. Empty before the request is sent, and when it has to be
+   * repeated.
+   */
   private Optional<Pending> pending = Optional.empty();
 
   private List<Report> participants = List.of();
@@ -54,15 +65,21 @@ final class StopAttempt implements BackgroundJob {
   private Optional<BackupException> failure = Optional.empty();
 
   private enum State {
-    /** Finds the nodes that take part. */
+    /** The job asks all nodes for their status, to find the nodes that take part. */
     SURVEYING,
-    /** Shows that the archive works and is the cluster's own, while writes still go on. */
+    /**
+     * The job has all data so far uploaded while the cluster still accepts writes. This shows that
+     * the archive works and belongs to this cluster, before any node is closed.
+     */
     CATCHING_UP,
     CLOSING,
-    /** Waits for the writes that the event groups had accepted before. */
+    /**
+     * The job waits until the event groups have committed the writes that they accepted before the
+     * nodes were closed.
+     */
     DRAINING,
     ARCHIVING,
-    /** Tells the nodes that the attempt is over. */
+    /** The job tells the nodes that the attempt is over, whether it has succeeded or failed. */
     ENDING,
     ENDED
   }
@@ -75,7 +92,10 @@ final class StopAttempt implements BackgroundJob {
     this.nanoTime = nanoTime;
   }
 
-  /** Completes with the final segment, or fails with a {@link BackupException}. Thread-safe. */
+  /**
+   * Returns a future that completes when the final segment has been declared, or fails with a
+   * {@link BackupException}. This method is thread-safe.
+   */
   CompletableFuture<Done> result() {
     return result;
   }
@@ -137,7 +157,11 @@ final class StopAttempt implements BackgroundJob {
     return stop.isPresent() ? State.CLOSING : giveUp("Another node is closing the cluster.");
   }
 
-  /** Replicas may have moved since the survey. From now on, none can move to an open node. */
+  /**
+   * Checks again that the closed nodes hold a majority of each group, because replicas may have
+   * moved since the nodes were first queried. Once the nodes are closed, no replica can move to an
+   * open node.
+   */
   private State onClosed(List<Report> closed) {
     if (!ClosingNodes.peersOf(closed).equals(ClosingNodes.peersOf(participants))) {
       return giveUp("A node has been replaced.");
@@ -181,7 +205,11 @@ final class StopAttempt implements BackgroundJob {
     return State.ENDING;
   }
 
-  /** Lets the nodes open again, unless they were closed before this attempt. */
+  /**
+   * Records in the archive that the failed attempt is canceled, so that the nodes accept writes
+   * again. Returns false if nodes may stay closed, either because a node was already closed before
+   * this attempt, in which case nothing is recorded, or because the archive is unreachable.
+   */
   private boolean reopens(CloseAttempt failed) {
     if (participants.stream().anyMatch(it -> it.refusal().isPresent())) {
       return false;

@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A part of the archive in which the clocks ran normally, so that each time from {@code first} to
- * {@code last}, inclusive, identifies a position. {@link TrustedTimes} records these ranges. Always
- * {@code first.millis() <= last.millis()}.
+ * A part of the backup archive during which the clocks ran normally, so that each time from {@code
+ * first} to {@code last}, inclusive, identifies a position to which a restore can go. {@link
+ * TrustedTimes} records these ranges. Invariant: {@code first.millis() <= last.millis()}.
  */
 record TrustedTimeRange(ArchivePosition first, ArchivePosition last) {
   long lengthMillis() {
@@ -24,13 +24,16 @@ record TrustedTimeRange(ArchivePosition first, ArchivePosition last) {
         Instant.ofEpochMilli(first.millis()), Instant.ofEpochMilli(last.millis()));
   }
 
-  /** The length of the time that both ranges contain; negative if they lie apart. */
+  /**
+   * Returns the length of the period that both ranges contain, in milliseconds. The result is
+   * negative if the ranges do not overlap.
+   */
   long overlapMillis(TrustedTimeRange other) {
     return Math.min(last.millis(), other.last.millis())
         - Math.max(first.millis(), other.first.millis());
   }
 
-  /** The parts of this range before and after the times of another. */
+  /** Returns the parts of this range whose times are before or after the times of {@code other}. */
   Stream<TrustedTimeRange> without(TrustedTimeRange other) {
     return Stream.concat(
         between(Long.MIN_VALUE, other.first.millis() - 1).stream(),
@@ -38,8 +41,9 @@ record TrustedTimeRange(ArchivePosition first, ArchivePosition last) {
   }
 
   /**
-   * The part between two times, inclusive. Only its times are narrowed. Its segments and offsets
-   * stay, and tell a restore where to search.
+   * Returns the part of this range between two times, inclusive, or empty if there is no such part.
+   * Only the times are narrowed. The segment numbers and offsets stay unchanged, and tell a restore
+   * where to search.
    */
   Optional<TrustedTimeRange> between(long fromMillis, long toMillis) {
     var from = Math.max(fromMillis, first.millis());

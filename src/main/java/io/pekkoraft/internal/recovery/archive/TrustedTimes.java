@@ -12,36 +12,39 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Records which times a point-in-time restore can rely on. It is part of the {@link
- * ArchiveCatalog}.
+ * Records the times on which a point-in-time restore from the backup archive can rely. This record
+ * is part of the {@link ArchiveCatalog}, which the {@link Archiver} uploads with each segment (the
+ * writes of one upload round).
  *
- * <p>Offsets order the writes, but an operator asks for a time. The simple answer, to stop at the
- * first write with a later timestamp, fails after a clock was wrong. Example: at 10:30 the clocks
- * jump an hour ahead, and at 10:35 they are set back. The writes in between have timestamps from
- * 11:30 on. A restore to 10:45 would stop at the first of them, and silently lose 15 minutes.
+ * <p>Writes are ordered by their offsets, but an operator asks for a time. The simple approach,
+ * stopping at the first write with a later timestamp, fails if a clock was wrong. For example, at
+ * 10:30 the clocks jump an hour ahead, and at 10:35 they are set back. The writes in between have
+ * timestamps from 11:30 on. A restore to 10:45 would stop at the first of these writes, and
+ * silently lose 15 minutes.
  *
- * <p>So this class divides the archive into {@link TrustedTimeRange}s, in each of which the time
- * ran normally. In the example, these are "until 10:30" and "from 10:35". A restore to 10:45 looks
- * for its last write only in the second range, and includes all writes before it. A restore to
- * 10:32 is refused, because that time is <em>uncertain</em>.
+ * <p>This class therefore divides the archive into {@link TrustedTimeRange}s, in each of which the
+ * time ran normally. In the example, the ranges are "until 10:30" and "from 10:35". A restore to
+ * 10:45 looks for its last write only in the second range, and includes all writes before that
+ * write. A restore to 10:32 is rejected, because that time is <em>uncertain</em>.
  *
- * <p>It works in two stages:
+ * <p>The class works in two stages:
  *
  * <ol>
  *   <li>{@link #after} adds the clock readings of each new segment: the timestamp of each write,
- *       and the time of the archiver's round. A reading extends the last range. The range ends
- *       instead if the {@link ClusterClock} did not trust the reading, if the time has stepped
- *       back, or if no node was running for more than a minute.
- *   <li>{@link #trusted} resolves contradictions between the ranges. They arise because a process
- *       that starts with a wrong clock sees no jump, and trusts it.
+ *       and the start time of the archiver's round. The last range is called <em>open</em> as long
+ *       as readings can extend it. The range is closed if the {@link ClusterClock} did not trust a
+ *       reading, if the time has stepped back, or if no node was running for more than a minute.
+ *   <li>{@link #trusted} resolves contradictions between the ranges. Contradictions arise because a
+ *       process that starts with a wrong clock observes no jump, and therefore trusts that clock.
  * </ol>
  *
- * @param ranges in the order in which they were recorded. Their times may overlap or descend, so
- *     restores use {@link #trusted}. At most {@link #MAX_RANGES}
- * @param isOpen whether the last reading belongs to the last range, so that the next may extend it
- * @param revoked the last times that the clock first trusted and then found wrong, and whose ranges
- *     were removed. It is kept so that they are removed only once: the same times may come again on
- *     a correct clock
+ * @param ranges the ranges in the order in which they were recorded, at most {@link #MAX_RANGES}.
+ *     Their times may overlap or descend, so restores use {@link #trusted} instead
+ * @param isOpen whether the last reading belongs to the last range, so that the next reading may
+ *     extend that range
+ * @param revoked the latest period that the clock first trusted and later found to be wrong, and
+ *     whose ranges have been removed. The period is remembered so that its ranges are removed only
+ *     once, because the same times may occur again on a correct clock
  */
 record TrustedTimes(
     @JsonProperty("stretches") List<TrustedTimeRange> ranges,
@@ -49,34 +52,44 @@ record TrustedTimes(
     @JsonProperty("refuted") Optional<ClusterClock.RevokedRange> revoked) {
   static final TrustedTimes EMPTY = new TrustedTimes(List.of(), false, Optional.empty());
 
-  /** Trusted readings of one moment differ by less than this between nodes. */
+  /**
+   * The bound on the difference between trusted clock readings that are taken at the same moment on
+   * different nodes.
+   */
   static final long SKEW_MILLIS = ClusterClock.MAX_SKEW.toMillis();
 
   /**
-   * A write gets its timestamp before it commits, so it can reach the archive after later readings.
-   * Up to this delay, that counts as a slow commit, and not as a clock that stepped back.
+   * The longest delay between a write's timestamp and its commit that is regarded as normal. A
+   * write receives its timestamp before it commits, so it can reach the archive after later clock
+   * readings. Up to this delay, that is attributed to a slow commit rather than to a clock that has
+   * stepped back.
    */
   static final long MAX_COMMIT_MILLIS = 60_000;
 
-  /** Limits the size of the catalog, which is uploaded with each segment. */
+  /**
+   * The maximum number of ranges. This limits the size of the catalog, which is uploaded with each
+   * segment.
+   */
   static final int MAX_RANGES = 512;
 
   /**
-   * The longest downtime of all nodes that a range may span. After a restart, an hour of downtime
-   * looks the same as a clock that was set an hour ahead.
+   * The longest downtime of all nodes that a range may span. The limit is needed because, after a
+   * restart, an hour of downtime looks the same as a clock that was set an hour ahead.
    */
   private static final long MAX_UNOBSERVED_MILLIS = 60_000;
 
   /**
-   * What the archiver's own clock has shown in the round that built a segment.
+   * The readings of the archiver's own clock during the upload round that built a segment.
    *
-   * @param began the reading before it asked the groups. The archive has all writes that were
-   *     acknowledged by then. Empty if the segment is partial, which means that it leaves some of
-   *     those writes to the next one
-   * @param endedMillis the {@link ClusterClock#baselineMicros baseline time}, which ignores jumps,
-   *     after it fetched the writes. No correct timestamp of theirs is later, apart from the skew
-   * @param observedSinceMillis since when some node has been running, and would have seen a jump
-   * @param revoked the last times that the clock first trusted and then found wrong
+   * @param began the reading before the archiver queried the groups. With this segment, the archive
+   *     contains all writes that were acknowledged by then. Empty if the segment is partial, which
+   *     means that it leaves some of those writes to the next segment
+   * @param endedMillis the {@link ClusterClock#baselineMicros baseline time}, which ignores clock
+   *     jumps, after the archiver fetched the writes. No correct timestamp of these writes is later
+   *     than this time plus the clock skew
+   * @param observedSinceMillis the time since which at least one node has always been running, and
+   *     would have noticed a clock jump
+   * @param revoked the latest period that the clock first trusted and later found to be wrong
    */
   record RoundTimes(
       Optional<ClockReading> began,
@@ -84,12 +97,14 @@ record TrustedTimes(
       long observedSinceMillis,
       Optional<ClusterClock.RevokedRange> revoked) {}
 
-  /** The end of the last range, in milliseconds since 1970; 0 if there is none. */
+  /**
+   * Returns the end time of the last range in milliseconds since 1970, or 0 if there are no ranges.
+   */
   long latestMillis() {
     return ranges.isEmpty() ? 0 : ranges.get(ranges.size() - 1).last().millis();
   }
 
-  /** Whether the time of the newest reading is among the {@link #trusted} ones. */
+  /** Returns true if the time of the newest clock reading is within the {@link #trusted} ranges. */
   boolean isNewestTrusted() {
     return isOpen
         && !ranges.isEmpty()
@@ -97,13 +112,20 @@ record TrustedTimes(
             .anyMatch(it -> it.last().equals(ranges.get(ranges.size() - 1).last()));
   }
 
-  /** Forgets the ranges that end before a segment, because their segments have expired. */
+  /**
+   * Returns a copy without the ranges that end before {@code segment}. This is used when the
+   * earlier segments have expired.
+   */
   TrustedTimes withoutRangesBefore(long segment) {
     return new TrustedTimes(
         ranges.stream().filter(it -> it.last().segment() >= segment).toList(), isOpen, revoked);
   }
 
-  /** Adds the clock readings of the next segment, which has this number. */
+  /**
+   * Returns a copy to which the clock readings of the next segment have been added.
+   *
+   * @param number the number of that segment
+   */
   TrustedTimes after(long number, ArchiveSegment segment, RoundTimes round) {
     var next = new Builder(number, round);
     var writeMarkers = segment.writeMarkers();
@@ -116,16 +138,19 @@ record TrustedTimes(
         round.began().isPresent() ? round.revoked().or(() -> revoked) : revoked);
   }
 
-  /** A mutable copy of the ranges, to which the readings of one segment are added. */
+  /** A mutable copy of the ranges, to which the clock readings of one segment are added. */
   private final class Builder {
     final Deque<TrustedTimeRange> result = new ArrayDeque<>(ranges);
 
-    /** The number of that segment. */
+    /** The number of the segment whose readings are being added. */
     final long segment;
 
     final RoundTimes round;
 
-    /** Revoked times that no earlier segment has dealt with. */
+    /**
+     * The period that the clock has found to be wrong, unless that period was already handled for
+     * an earlier segment.
+     */
     final Optional<ClusterClock.RevokedRange> newlyRevoked;
 
     boolean isOpen = TrustedTimes.this.isOpen;
@@ -153,7 +178,10 @@ record TrustedTimes(
           .isPresent();
     }
 
-    /** Adds the timestamp of a write. An implausible one ends the open range. */
+    /**
+     * Adds the timestamp of a write. A timestamp that is untrusted or implausible closes the open
+     * range.
+     */
     void addWrite(WriteMarker write) {
       var millis = write.time().millis();
       var isInFuture = millis > round.endedMillis() + SKEW_MILLIS;
@@ -161,8 +189,8 @@ record TrustedTimes(
       if (!write.time().isTrusted() || isInFuture || hasSteppedBack || isRevoked(millis)) {
         close();
       } else if (continuesOpenRange(millis)) {
-        // The range must not pass the start of the round: a write that was acknowledged after that
-        // may only be in the next segment.
+        // Do not extend the range beyond the start of the round, because a write that was
+        // acknowledged after that time may not be archived until the next segment.
         var complete =
             round.began().filter(ClockReading::isTrusted).map(ClockReading::millis).orElse(millis);
         extend(write.last(), Math.min(millis, complete));
@@ -172,9 +200,9 @@ record TrustedTimes(
     }
 
     /**
-     * Adds the time at which the round began, so that a range also grows while nothing is written.
-     * Only a segment without writes may begin a range in this way: otherwise, {@code offset} may
-     * include writes from after that time.
+     * Adds the time at which the round started, so that a range also grows while nothing is
+     * written. This time may start a new range only if the segment has no writes, because {@code
+     * offset} might otherwise include writes from after that time.
      */
     void addRound(ClockReading began, long offset, boolean hasNoWrites) {
       if (!began.isTrusted()) {
@@ -186,7 +214,10 @@ record TrustedTimes(
       }
     }
 
-    /** A clock that keeps jumping could add a range in each round. The last range always stays. */
+    /**
+     * Removes the shortest ranges until at most {@link TrustedTimes#MAX_RANGES} remain, because a
+     * clock that keeps jumping could add a range in each round. The last range is always kept.
+     */
     void dropShortestRanges() {
       while (result.size() > MAX_RANGES) {
         result.remove(
@@ -197,7 +228,10 @@ record TrustedTimes(
       }
     }
 
-    /** Whether a range is open, and no large jump can have gone unnoticed since its end. */
+    /**
+     * Returns true if a range is open, and no large clock jump can have gone unnoticed between the
+     * end of that range and {@code millis}.
+     */
     private boolean continuesOpenRange(long millis) {
       if (!isOpen || result.isEmpty()) {
         return false;
@@ -207,7 +241,9 @@ record TrustedTimes(
       return wasObserved || millis <= last + MAX_UNOBSERVED_MILLIS;
     }
 
-    /** Moves the end of the open range. Its time never moves back. */
+    /**
+     * Moves the end of the open range to the given offset and time. The end time never moves back.
+     */
     private void extend(long offset, long millis) {
       var open = result.removeLast();
       var last = new ArchivePosition(segment, offset, Math.max(millis, open.last().millis()));
@@ -221,8 +257,9 @@ record TrustedTimes(
     }
 
     /**
-     * Ends the open range, and drops it if it has only just begun. While one node does not trust
-     * its clock, trusted and uncertain writes alternate, and each pair would leave a useless range.
+     * Closes the open range, and removes it if it has only just started. While one node does not
+     * trust its clock, writes with trusted and uncertain timestamps alternate, and each such pair
+     * would otherwise leave a useless range behind.
      */
     private void close() {
       if (isOpen
@@ -236,15 +273,17 @@ record TrustedTimes(
   }
 
   /**
-   * The times that a restore accepts: the parts of the ranges that no other range contradicts. A
-   * time that lies in two ranges is ambiguous, and is removed from both.
+   * Returns the times that a restore accepts, which are the parts of the ranges that no other range
+   * contradicts. If two ranges overlap by more than the clock skew, the times in the overlap are
+   * ambiguous, and are removed from both ranges.
    */
   List<TrustedTimeRange> trusted() {
     var accepted = new ArrayDeque<TrustedTimeRange>();
     ranges.forEach(it -> resolveStepBack(it, accepted));
     var trusted = new ArrayList<TrustedTimeRange>();
     for (var range : accepted) {
-      // Times after the end of the newest range came from a clock that was ahead.
+      // Cut off the times after the end of the newest range, because they came from a clock that
+      // was ahead.
       var now = accepted.getLast().last().millis() + SKEW_MILLIS;
       var parts = range.between(Long.MIN_VALUE, now).stream();
       for (var other : accepted) {
@@ -258,15 +297,17 @@ record TrustedTimes(
   }
 
   /**
-   * Adds a range to the accepted ones, unless it is probably wrong. If it begins before their end,
-   * the time has stepped back, so one side had a wrong clock. The new range replaces ranges that
-   * begin after its own start, once it has lasted longer than they did. Otherwise it is added
-   * beside them when it has lasted 15 minutes. Without that rule, a clock that was wrong for a
-   * month would leave the next month uncertain.
+   * Adds the range {@code next} to the accepted ranges, unless its times are probably wrong.
    *
-   * <p>Example: a node runs for 10 minutes with tomorrow's date, and restarts with the right one.
-   * For 10 minutes, the new range is not accepted. Then it is the longer one, and replaces the
-   * range of tomorrow.
+   * <p>If {@code next} starts before the accepted ranges end, the time has stepped back, so the
+   * clock was wrong either before or after the step. If all contradicted ranges start after {@code
+   * next} starts, {@code next} replaces them once it has lasted longer than they did together.
+   * Otherwise, {@code next} is added alongside them once it has lasted 15 minutes. Without this
+   * second rule, a clock that was wrong for a month would leave the following month uncertain.
+   *
+   * <p>For example, a node runs for 10 minutes with tomorrow's date, and then restarts with the
+   * correct date. For the first 10 minutes, the new range is not accepted. After that it is the
+   * longer range, and replaces the range with tomorrow's date.
    */
   private static void resolveStepBack(TrustedTimeRange next, Deque<TrustedTimeRange> accepted) {
     var begin = next.first().millis() + SKEW_MILLIS;

@@ -12,27 +12,33 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A deleted entity that the command line has read from the archive, and sends to a node to be
- * written back. The node thus gets no restored data but this one entity.
+ * A request to bring back a deleted entity. The command-line tool reads the entity from the backup
+ * archive as it was at an earlier time, and sends this request to a node, which writes the entity
+ * back to the event store. The node therefore receives no restored data other than this one entity.
  *
- * @param content the entity; the node replaces its {@code expectedSequenceNr}
- * @param replacedAt the offset at which a payload of the archived entity was last replaced, or 0
- * @param force whether to bring back payloads that were replaced after the archived time, and to
- *     accept that projections get only the events that retention has left
+ * @param content the archived entity. The node replaces its {@code expectedSequenceNr} with the
+ *     entity's current highest sequence number
+ * @param replacedAt the offset at which a payload of the archived entity was last replaced, or 0 if
+ *     no payload was replaced
+ * @param force whether to proceed even if this brings back payloads that were replaced after the
+ *     archived time, or if projections would receive only the entity's later events, because its
+ *     first events had already been deleted at that time
  */
 public record UndeleteRequest(Undelete content, long replacedAt, boolean force) {
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
   /**
-   * What was written back.
+   * Describes what was written back: the number of events, and whether a snapshot and a durable
+   * state were included.
    *
-   * @param shift what was added to the sequence numbers
+   * @param shift the amount that was added to the entity's archived sequence numbers
    */
   public record Result(int events, boolean snapshot, boolean state, long shift) {}
 
   /**
-   * Fails with a {@link SequenceConflict} if the entity exists, would undo a replacement, or would
-   * reach a projection without its first events.
+   * Writes the entity back to the event store. The result fails with a {@link SequenceConflict} if
+   * the entity exists. Unless {@code force} is set, it also fails if the write would undo the
+   * replacement of a payload, or if a projection would receive the entity without its first events.
    */
   public CompletionStage<Result> apply(EventClient client) {
     var id = content.persistenceId();
@@ -61,8 +67,13 @@ public record UndeleteRequest(Undelete content, long replacedAt, boolean force) 
   }
 
   /**
-   * The events that retention had deleted do not come back. A view that has ignored the deleted
-   * entity, or has deleted its rows, would build rows from the others alone, and report no gap.
+   * Fails if the entity's first events had already been deleted at the archived time, for example
+   * by event retention, and a projection that has no known gap may read the entity. The check is
+   * skipped if {@code force} is set.
+   *
+   * <p>The deleted events are not brought back. A view that has ignored the deleted entity, or has
+   * deleted its rows, would build rows from the later events alone, and would not report that
+   * events are missing.
    */
   private CompletionStage<Void> requireAllEventsForProjections(EventClient client) {
     var history = content.history();

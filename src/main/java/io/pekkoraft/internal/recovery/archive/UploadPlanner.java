@@ -11,27 +11,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides what the next segment contains, and computes its {@link ArchiveCatalog}. The {@link
- * Archiver} uploads the result. There are three cases:
+ * Decides what the next segment of the backup archive contains, and computes the {@link
+ * ArchiveCatalog} (the archive's table of contents) that is stored with it. The {@link Archiver}
+ * calls this class in each upload round, and uploads the result. There are three cases:
  *
  * <ol>
- *   <li>The groups have committed new batches. The segment has them.
- *   <li>The groups are idle. The segment is empty, and only extends the restorable range to the
- *       present. The groups write nothing for it.
- *   <li>The archive is new, or no node has the next batches any more. An empty segment skips to the
- *       present, and the next base backup includes the skipped writes. Unless the archive is new,
- *       the catalog records a gap.
+ *   <li>The event groups have committed new batches of writes. The segment contains these batches.
+ *   <li>The groups are idle. The segment is empty, and only extends the range of restorable times
+ *       to the present. The groups do not have to write anything for such a segment.
+ *   <li>The archive is new, or no node retains the next batches any more. An empty segment skips to
+ *       the present, and the next base backup includes the skipped writes. Unless the archive is
+ *       new, the catalog records a gap, which is a period that cannot be restored.
  * </ol>
  *
- * <p>Only the archiver's steps call it, and the callbacks of its results change none of its fields.
+ * <p>This class is called only from the archiver's steps. The callbacks of the returned futures do
+ * not modify any field.
  */
 final class UploadPlanner {
   private static final Logger LOG = LoggerFactory.getLogger(UploadPlanner.class);
 
-  /** A batch counts as lost only after it has been missing in more than this many rounds. */
+  /**
+   * A batch is considered lost only after it has been missing in more than this number of upload
+   * rounds.
+   */
   static final int MISSING_BATCH_ROUNDS = 3;
 
-  /** How long to wait for a replica that does not answer, and may still have a missing batch. */
+  /**
+   * How long to wait for a replica that does not respond and may still have a missing batch, before
+   * the batch is considered lost.
+   */
   static final Duration SILENT_REPLICA_TIMEOUT = Duration.ofMinutes(5);
 
   private final Archive archive;
@@ -41,27 +49,33 @@ final class UploadPlanner {
   private final int segmentBytes;
   private final ElapsedTime elapsed;
 
-  /** The number of rounds that have missed a batch since the archive last advanced. */
+  /**
+   * The number of upload rounds that have failed to find a batch since the archive last advanced.
+   */
   private int missingRounds;
 
-  /** When the first of those rounds ran. Only valid while {@code missingRounds > 0}. */
+  /**
+   * The monotonic time of the first round that failed to find a batch. Valid only while {@code
+   * missingRounds > 0}.
+   */
   private long missingSinceNanos;
 
   /**
-   * The content of the next object.
+   * The content of the next object to upload.
    *
    * @param segment the compressed {@link ArchiveSegment}
-   * @param isPartial whether acknowledged writes may remain, so that the next round should follow
-   *     at once
+   * @param isPartial whether acknowledged writes may still be unarchived after this upload, in
+   *     which case the next round should start immediately
    */
   record Upload(ArchiveCatalog catalog, byte[] segment, boolean isPartial) {}
 
   /**
-   * The writes of the next segment.
+   * The writes that were fetched for the next segment.
    *
-   * @param before the catalog that it continues
-   * @param completeAt with this segment, the archive has all writes that were acknowledged before
-   *     this time; empty if the segment is partial
+   * @param before the catalog from which the segment continues
+   * @param completeAt a time such that, with this segment, the archive contains all writes that
+   *     were acknowledged before that time. Empty if the segment is partial, which means that it
+   *     leaves acknowledged writes to the next segment
    */
   record Content(
       ArchiveCatalog before, ArchiveSegment segment, Optional<ClockReading> completeAt) {}
@@ -84,13 +98,15 @@ final class UploadPlanner {
   }
 
   /**
-   * Fetches the writes that follow a catalog. The result fails with:
+   * Fetches the writes that follow the catalog {@code before}. The result fails with:
    *
    * <ul>
-   *   <li>{@link SegmentBuilder.MissingBatch}, for {@link #skipOrThrow};
-   *   <li>{@link SegmentBuilder.Diverged} if the archive has batches that this cluster has not
+   *   <li>{@link SegmentBuilder.MissingBatch} if no responding replica has the next batch. The
+   *       caller passes this exception to {@link #skipOrThrow};
+   *   <li>{@link SegmentBuilder.Diverged} if the archive contains batches that this cluster has not
    *       committed;
-   *   <li>a refusal if the groups have other ids than those in the archive.
+   *   <li>a {@code BackupException} with the reason {@code REFUSED} if the ids of the groups differ
+   *       from the ids in the archive.
    * </ul>
    */
   CompletableFuture<Content> fetch(ArchiveCatalog before) {
@@ -109,7 +125,10 @@ final class UploadPlanner {
             });
   }
 
-  /** Cases 1 and 2. */
+  /**
+   * Builds a segment with the newly committed batches, or an empty segment if the groups are idle
+   * (cases 1 and 2 in the class comment).
+   */
   private CompletableFuture<Content> newWrites(
       ArchiveCatalog before, List<ArchivedCluster.Survey> surveys, ClockReading began) {
     var needed = offsetToReach(before);
@@ -127,9 +146,10 @@ final class UploadPlanner {
   }
 
   /**
-   * Case 3, if the batch now counts as lost.
+   * Handles a missing batch. If the batch is now considered lost, this method records a gap, and
+   * returns an empty segment that skips to the present (case 3 in the class comment).
    *
-   * @throws SegmentBuilder.MissingBatch if the next round should look for it again
+   * @throws SegmentBuilder.MissingBatch if the next round should look for the batch again
    */
   CompletableFuture<Content> skipOrThrow(
       ArchiveCatalog before, SegmentBuilder.MissingBatch missing) {
@@ -141,7 +161,12 @@ final class UploadPlanner {
     return skipToPresent(withGap, clock.read());
   }
 
-  /** Case 3. The watermark follows the positions, so it covers all their writes. */
+  /**
+   * Builds an empty segment that skips to the current last batch of each group (case 3 in the class
+   * comment). The segment ends at the watermark, an offset up to which all writes are committed.
+   * The watermark is read after the groups' positions, so that it covers all writes up to these
+   * positions.
+   */
   private CompletableFuture<Content> skipToPresent(ArchiveCatalog before, ClockReading began) {
     return cluster
         .ends()
@@ -153,14 +178,21 @@ final class UploadPlanner {
         .thenApply(segment -> new Content(before, segment, Optional.of(began)));
   }
 
-  /** A new base backup can only be restored once the segments have reached its offset. */
+  /**
+   * Returns the minimum offset that the next segment should reach, which is the highest offset of
+   * the archive's end and of all base backups. A new base backup can be restored only after the
+   * segments have reached its offset.
+   */
   private static long offsetToReach(ArchiveCatalog catalog) {
     return catalog.inventory().bases().stream()
         .mapToLong(BaseBackup::offset)
         .reduce(catalog.end().offset(), Math::max);
   }
 
-  /** Counts a round that has missed a batch, and returns whether the batch now counts as lost. */
+  /**
+   * Counts a round that has failed to find a batch, and returns true if the batch is now considered
+   * lost.
+   */
   private boolean givesUpOn(SegmentBuilder.MissingBatch missing) {
     if (missingRounds++ == 0) {
       missingSinceNanos = nanoTime.getAsLong();
@@ -170,7 +202,7 @@ final class UploadPlanner {
             || nanoTime.getAsLong() - missingSinceNanos >= SILENT_REPLICA_TIMEOUT.toNanos());
   }
 
-  /** Compresses a segment, and computes its catalog. */
+  /** Compresses a segment, and computes the catalog to store with it. */
   Upload uploadOf(ArchiveGeneration generation, Content content) {
     var before = content.before();
     var segment = content.segment();

@@ -5,15 +5,19 @@ import io.pekkoraft.internal.store.replica.BatchPosition;
 import java.util.List;
 
 /**
- * The data of all groups at one instant, which the archive stores as a base backup. {@link
- * BackupSource} implements it, and the archive's tests use a model.
+ * The data for a full backup of all groups, which the archive (the continuous backup) uploads as a
+ * base backup. {@link BackupSource} implements this interface, and the archive's tests use a
+ * simulated implementation.
  */
 public interface BackupContent extends BackupFiles, AutoCloseable {
 
-  /** The last batch that it has of each event group. */
+  /** Returns the last batch of writes that the backup contains for each event group. */
   List<BatchPosition> positions();
 
-  /** Tells the nodes that the backup is complete. */
+  /**
+   * Notifies the nodes that the backup has been stored completely, so that they can report it as
+   * the last backup.
+   */
   void stored(BackupInfo backup);
 
   @Override

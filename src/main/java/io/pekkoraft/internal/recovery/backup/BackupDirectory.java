@@ -46,9 +46,20 @@ import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a backup: the {@link BackupManifest}, its data files, and the file {@code checksums}, whose
- * lines have a file's name and its SHA-256. The files of checkpoints have their CRC-32C in the
- * manifest instead. The methods block, and throw a {@link BackupException}.
+ * Reads and verifies a stored backup, which is either a standalone backup or a folder within the
+ * archive (the continuous backup). A backup consists of:
+ *
+ * <ul>
+ *   <li>the {@link BackupManifest}, which describes the contents;
+ *   <li>the data files. For each event group, these are the files of a database checkpoint, and a
+ *       file with the batches of writes that follow the checkpoint. For each other group, there is
+ *       a snapshot file;
+ *   <li>the file {@code checksums}, in which each line has a file's name and its SHA-256 hash. The
+ *       files of checkpoints are not listed there, because the manifest contains their CRC-32C
+ *       checksums.
+ * </ul>
+ *
+ * <p>The methods block, and throw a {@link BackupException} on failure.
  */
 public final class BackupDirectory {
   public static final String CHECKSUMS = "checksums";
@@ -60,7 +71,10 @@ public final class BackupDirectory {
       HexFormat.of().formatHex(Sha256.newDigest().digest());
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /** With more files, one listing replaces the requests for their sizes. */
+  /**
+   * The maximum number of files whose sizes are requested individually. For a backup with more
+   * files, the folder is listed instead.
+   */
   private static final int FEW_FILES = 50;
 
   private final ObjectStore store;
@@ -75,9 +89,11 @@ public final class BackupDirectory {
   }
 
   /**
-   * Checks the manifest, and that no file is missing or emptied.
+   * Opens a backup. Verifies the manifest, and checks that no file is missing or has been emptied.
+   * The contents of the data files are not read.
    *
-   * @param folder empty, or ends with {@code /}
+   * @param folder the backup's folder within the store, which is either empty or ends with {@code
+   *     /}
    */
   public BackupDirectory(ObjectStore store, String folder) {
     this.store = store;
@@ -111,17 +127,25 @@ public final class BackupDirectory {
     this.bytes = dataFiles().stream().mapToLong(file -> sizes.get(require(file))).sum();
   }
 
-  /** A backup of another format need not have that file, and is refused for its format. */
+  /**
+   * Returns the error for a backup without the file {@code checksums}. A backup in an unsupported
+   * format version need not have that file, so this method parses the manifest first, and throws
+   * the error about the format in that case.
+   */
   private BackupException withoutChecksums() {
     try {
       store.get(folder + MANIFEST).ifPresent(BackupManifest::parse);
     } catch (IllegalArgumentException unreadable) {
-      // The missing file says enough.
+      // Ignore the invalid manifest, because the error about the missing checksums file is
+      // sufficient.
     }
     return damaged("is incomplete, or is no backup: it has no file " + CHECKSUMS);
   }
 
-  /** A listing may leave objects out. */
+  /**
+   * Requests the size of a file by name, unless the size is already known. This is needed even
+   * after a listing, because a listing may omit objects.
+   */
   private void findSize(String file) {
     if (!sizes.containsKey(folder + file)) {
       store.size(folder + file).ifPresent(size -> sizes.put(folder + file, size));
@@ -137,7 +161,10 @@ public final class BackupDirectory {
     }
   }
 
-  /** All files but the manifest. The archive adds files that the manifest does not name. */
+  /**
+   * Returns the names of all files that have a checksum, except the manifest. In the archive, this
+   * can include additional files that the manifest does not name.
+   */
   private List<String> dataFiles() {
     return checksums.keySet().stream().filter(file -> !file.equals(MANIFEST)).toList();
   }
@@ -151,10 +178,10 @@ public final class BackupDirectory {
   }
 
   /**
-   * Deletes a backup, also an unfinished one, without a listing. The manifest goes last, so that it
-   * can be repeated.
+   * Deletes a backup, which may be unfinished, without listing its folder. The manifest is deleted
+   * last, so that an interrupted deletion can be repeated.
    *
-   * @param further the files that the manifest does not name
+   * @param further additional files to delete, which the manifest does not name
    */
   public static void delete(ObjectStore store, String folder, List<String> further) {
     store.delete(folder + CHECKSUMS);
@@ -173,7 +200,10 @@ public final class BackupDirectory {
     }
   }
 
-  /** The directory of the backup, or of its archive; empty in S3. */
+  /**
+   * Returns the local directory of the backup, or of the archive that contains the backup. Returns
+   * empty if the backup is stored in S3.
+   */
   Optional<Path> root() {
     return store instanceof DirectoryStore directory
         ? Optional.of(directory.root().toAbsolutePath().normalize())
@@ -188,7 +218,7 @@ public final class BackupDirectory {
     return store;
   }
 
-  /** The format version of the data. */
+  /** Returns the format version of the data in the backup. */
   public int format() {
     return manifest.format();
   }
@@ -201,7 +231,10 @@ public final class BackupDirectory {
     return manifest;
   }
 
-  /** The folders of the earlier backups that have the snapshots of the unchanged machine groups. */
+  /**
+   * Returns the folders of the earlier backups in the same archive to which this backup refers for
+   * the snapshots of unchanged machine groups.
+   */
   public Collection<String> referencedFolders() {
     return manifest.unchangedMachineGroups().values();
   }
@@ -212,7 +245,7 @@ public final class BackupDirectory {
         .orElseGet(() -> manifest.describe(location(), bytes));
   }
 
-  /** Compares all files with their checksums. */
+  /** Verifies all data files against their checksums, and returns a description of the backup. */
   public BackupInfo verify(Consumer<BackupProgress> progress) {
     var done = new AtomicLong();
     verifyFiles(
@@ -223,7 +256,9 @@ public final class BackupDirectory {
   }
 
   /**
-   * @param progress gets the size of each read
+   * Verifies all data files against their checksums.
+   *
+   * @param progress receives the number of bytes of each read
    */
   public void verifyFiles(LongConsumer progress) {
     try (var verification = verification()) {
@@ -237,16 +272,22 @@ public final class BackupDirectory {
     return new Verification();
   }
 
-  /** Compares all files with their checksums, one chunk at a time. Not thread-safe. */
+  /**
+   * Verifies all data files against their checksums, one chunk at a time, so that the caller can
+   * pause between chunks. This class is not thread-safe.
+   */
   public final class Verification implements AutoCloseable {
 
     private final Iterator<String> files = dataFiles().iterator();
     private final byte[] buffer = new byte[BUFFER_BYTES];
 
-    /** Null between two files. */
+    /** The file that is being read; null between two files. */
     private @Nullable OpenFile current;
 
-    /** Returns how many bytes it has read; -1 when all files are verified. */
+    /**
+     * Reads the next chunk, and verifies the checksum if the end of a file has been reached.
+     * Returns the number of bytes read, or -1 when all files have been verified.
+     */
     public int next() {
       if (current == null && !files.hasNext()) {
         return -1;
@@ -270,7 +311,7 @@ public final class BackupDirectory {
     }
   }
 
-  /** The last batch that the backup has of each event group. */
+  /** Returns the last batch of writes that the backup contains for each event group. */
   public List<BatchPosition> positions() {
     return manifest.checkpoints().stream().map(BackupManifest.EventGroup::position).toList();
   }
@@ -283,7 +324,11 @@ public final class BackupDirectory {
     return sizes.get(folder + file);
   }
 
-  /** Nothing in the event groups of the backup was deleted before this time. */
+  /**
+   * Returns a lower bound for the time of any deletion whose data may still be physically present
+   * in the files of the backup's event groups. Returns the time of the backup if no earlier
+   * deletion was awaiting erasure.
+   */
   public Instant oldestDeletion() {
     return manifest.checkpoints().stream()
         .flatMap(group -> group.erasureMark().stream())
@@ -296,18 +341,24 @@ public final class BackupDirectory {
     return content.toByteArray();
   }
 
-  /** Passes on the bytes of a file, and compares its checksum at the end. */
+  /**
+   * Passes the content of a file to {@code chunks}. The checksum is verified only at the end, after
+   * all chunks have been passed on.
+   */
   void readChunks(String file, Consumer<byte[]> chunks) {
     read(file, BackupDirectory::nextChunk, chunks);
   }
 
-  /** Whether this backup itself has a snapshot of a machine group that matches its checksum. */
+  /**
+   * Returns true if this backup contains a snapshot of the given machine group, and the snapshot
+   * matches its checksum. A reference to a snapshot in an earlier backup does not count.
+   */
   public boolean hasIntactSnapshotOf(String group) {
     return manifest.machineGroups().stream()
         .anyMatch(saved -> saved.name().equals(group) && isIntact(saved.file()));
   }
 
-  /** Whether a file matches its checksum. */
+  /** Reads a file, and returns true if it exists and matches its checksum. */
   boolean isIntact(String file) {
     try {
       readChunks(file, chunk -> {});
@@ -320,7 +371,10 @@ public final class BackupDirectory {
     }
   }
 
-  /** See {@link SnapshotContent#copyAsRestored}. */
+  /**
+   * Copies a snapshot file to {@code out} in the form that a restored group starts from, and
+   * verifies the file's checksum. See {@link SnapshotContent#copyAsRestored}.
+   */
   void copyAsRestored(String file, Optional<LogIndex> restoredAt, OutputStream out) {
     Reader<byte[]> copyAll =
         in -> {
@@ -330,10 +384,14 @@ public final class BackupDirectory {
     read(file, copyAll, piece -> {});
   }
 
-  /** Passes on the batches that follow a group's checkpoint. */
+  /**
+   * Reads the batches of writes that follow an event group's checkpoint, and passes them to {@code
+   * batches} in order.
+   */
   void readBatches(int group, Consumer<Mutations> batches) {
     var file = BackupManifest.batchesOf(group);
-    readChunks(file, chunk -> {}); // A damaged length must not fill the heap.
+    // Verify the checksum first, because a corrupt length field could exhaust the heap.
+    readChunks(file, chunk -> {});
     try (var open = new OpenFile(file)) {
       for (var rest = sizeOf(file); rest > 0; ) {
         var batch = open.read(in -> in.readNBytes(new DataInputStream(in).readInt()));
@@ -344,7 +402,10 @@ public final class BackupDirectory {
     }
   }
 
-  /** Unlike {@link InputStream#readNBytes(int)}, it does not read in pieces of 8 KiB. */
+  /**
+   * Reads the next chunk, which is empty at the end of the stream. {@link
+   * InputStream#readNBytes(int)} is not used, because it reads in pieces of only 8 KiB.
+   */
   private static byte[] nextChunk(InputStream in) throws IOException {
     var chunk = new byte[BUFFER_BYTES];
     var size = in.readNBytes(chunk, 0, chunk.length);
@@ -352,7 +413,10 @@ public final class BackupDirectory {
   }
 
   /**
-   * @param reader returns the next piece; an empty one at the end
+   * Reads a file piece by piece, passes each piece to {@code pieces}, and verifies the checksum at
+   * the end.
+   *
+   * @param reader returns the next piece, or an empty array at the end of the file
    */
   private void read(String file, Reader<byte[]> reader, Consumer<byte[]> pieces) {
     try (var open = new OpenFile(file)) {
@@ -363,7 +427,7 @@ public final class BackupDirectory {
     }
   }
 
-  /** A file whose checksum is computed while it is read. */
+  /** An open file of the backup, whose checksum is computed while the file is read. */
   private final class OpenFile implements AutoCloseable {
 
     private final String file;
@@ -389,7 +453,10 @@ public final class BackupDirectory {
       }
     }
 
-    /** Call it at the end of the file. */
+    /**
+     * Throws if the computed checksum differs from the recorded checksum. This method must be
+     * called after the whole file has been read.
+     */
     void requireMatch() {
       var found =
           BackupManifest.isOfCheckpoint(file)
@@ -405,7 +472,7 @@ public final class BackupDirectory {
       try {
         in.close();
       } catch (IOException ignored) {
-        // It was only read.
+        // Ignore the error, because the file was only read and no data can be lost.
       }
     }
   }

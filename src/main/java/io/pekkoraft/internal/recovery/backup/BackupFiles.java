@@ -4,15 +4,22 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The files of a backup that is not stored yet. For one reader, which takes them in order. */
+/**
+ * Provides the files of a backup that has not been stored yet, for example to a {@link
+ * BackupUpload}. An instance supports a single reader, which must read the files in order.
+ */
 public interface BackupFiles {
 
-  /** The names of the files. The first is the manifest. */
+  /**
+   * Returns the names of the files in the order in which they must be read. The first file is the
+   * manifest.
+   */
   List<String> files();
 
   /**
-   * The next bytes of a file; empty at its end. Ask for them only when the previous ones have come.
-   * It may read the local disk, but waits for no other node.
+   * Returns the next chunk of a file, or an empty chunk at the end of the file. The caller must
+   * wait for the previous chunk before it requests the next. The call may block to read the local
+   * disk, but does not block while waiting for another node.
    */
   CompletableFuture<Bytes> next(String file);
 }

@@ -11,21 +11,26 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A part of the stream in which a backup travels from a node to its directory.
+ * A frame of the stream in which a node sends a backup to the process that stores it. {@link
+ * BackupStream} produces the frames, and {@link BackupWriter} consumes them.
  *
  * <pre>
  *   stream := MANIFEST, (DATA*, END_OF_FILE) for each file of the manifest
  *   frame  := kind (1 byte), length (4 bytes), CRC-32C of kind and content (4 bytes), content
  * </pre>
  *
- * <p>{@code WAITING} may come at any time. {@code FAILURE} may take the place of any frame, and
- * ends the stream. {@code RESTART} may take the place of a frame of a file; it voids all frames so
- * far, and a new stream follows.
+ * <p>A {@code WAITING} frame keeps the connection from looking idle, and may appear at any point. A
+ * {@code FAILURE} frame may replace any frame, and terminates the stream. A {@code RESTART} frame
+ * may replace a {@code DATA} or {@code END_OF_FILE} frame. It invalidates all previous frames, and
+ * is followed by a new stream.
  */
 record BackupFrame(Kind kind, Bytes content) {
   private static final int HEADER_BYTES = 1 + 2 * Integer.BYTES;
 
-  /** The ordinals are on the wire. */
+  /**
+   * The type of a frame. The ordinals are part of the wire format, so the constants must not be
+   * reordered.
+   */
   enum Kind {
     WAITING,
     MANIFEST,
@@ -61,7 +66,10 @@ record BackupFrame(Kind kind, Bytes content) {
   }
 
   /**
-   * @throws BackupException if the stream reports a failure, ends, or is damaged
+   * Reads the next frame, and verifies its checksum.
+   *
+   * @throws BackupException if the frame reports a failure, if the stream ends prematurely, or if
+   *     the frame is corrupt
    */
   static BackupFrame read(DataInputStream in) {
     try {

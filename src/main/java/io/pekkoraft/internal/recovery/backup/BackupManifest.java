@@ -33,20 +33,28 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Says what a backup contains. It is the file {@code manifest.json}.
+ * Describes the contents of a backup. The manifest is stored as the file {@code manifest.json}.
+ *
+ * <p>A backup can contain three kinds of groups: event groups, which hold the event store's data;
+ * machine groups, which run the state machines of {@code ClusterRaft}; and plain groups, whose
+ * peers the application spawns itself. The archive (the continuous backup) also uses this format
+ * for <em>snapshot sets</em>, which contain only snapshots of machine groups.
  *
  * @param format the format version of the data
- * @param time when the backup began, in ISO 8601. For a set of machine snapshots in the archive, it
- *     is when the last snapshot had been copied, so that no snapshot has a later command
- * @param checkpoints one for each event group; none without an event store
- * @param replicas of each group of the placement; 0 if the node ran only plain groups
- * @param cluster whether the placement ran on Pekko Cluster
- * @param missingMachineGroups the machine groups that gave no snapshot; only the archive accepts
- *     that. The list also names the unchanged groups, so that version 0.3.0, which does not know
- *     them, takes their snapshots from older backups instead of regarding them as deleted
+ * @param time the time at which the backup started, in ISO 8601. For a snapshot set, it is the time
+ *     at which the last snapshot had been copied, so that no snapshot includes a later command
+ * @param checkpoints one entry for each event group; empty if the cluster has no event store
+ * @param replicas the number of replicas of each event group and machine group; 0 if the node ran
+ *     only plain groups, and in a snapshot set
+ * @param cluster whether the event groups and machine groups ran on Pekko Cluster
+ * @param missingMachineGroups the machine groups from which no snapshot could be obtained, which is
+ *     tolerated only in the archive. The list also includes the groups in {@code
+ *     unchangedMachineGroups}. Version 0.3.0 does not know that field, and thus takes the snapshots
+ *     of these groups from older backups instead of regarding the groups as deleted
  * @param unchangedMachineGroups the machine groups whose current snapshot is in an earlier backup
- *     of the same archive, with the folder of that backup
- * @param machinesAsOf only for such a set: when it began. Its snapshots have all earlier commands
+ *     of the same archive, each mapped to the folder of that backup
+ * @param machinesAsOf present only for a snapshot set: the time at which work on the set started.
+ *     The snapshots include all commands from before this time
  */
 record BackupManifest(
     int format,
@@ -67,13 +75,15 @@ record BackupManifest(
   private static final NameRule GROUP_NAME = new NameRule("A group name", 128);
 
   /**
-   * An event group. Its folder has the files of a checkpoint, and the file {@code batches} with the
-   * batches from there to the instant of the backup.
+   * Describes the backup of one event group. The group's folder contains the files of a database
+   * checkpoint of one replica, and the file {@code batches} with the batches of writes from that
+   * checkpoint up to the instant of the backup.
    *
-   * @param position the last of these batches
-   * @param lastScrub when the scrub last compared the source with the other replicas
-   * @param erasureMark the time of the oldest deletion that the source had not erased from its
-   *     files
+   * @param position the position of the group after the last of these batches
+   * @param lastScrub the time at which the scrub (the background verification) last compared the
+   *     source replica with the other replicas
+   * @param erasureMark the time of the oldest deletion whose data the source replica had not yet
+   *     erased from its files
    */
   record EventGroup(
       BatchPosition position,
@@ -92,11 +102,12 @@ record BackupManifest(
   }
 
   /**
-   * A group whose file is the content of a snapshot.
+   * Describes the backup of a plain group, whose peers the application spawns itself. The group's
+   * file contains the content of a snapshot.
    *
-   * @param term of the last entry that the snapshot includes
-   * @param index of that entry
-   * @param local whether all voters ran in one actor system
+   * @param term the term of the last log entry that the snapshot includes
+   * @param index the index of the last log entry that the snapshot includes
+   * @param local whether all voters ran in the same actor system
    */
   record PlainGroup(
       String name, long term, long index, long bytes, List<String> voters, boolean local) {
@@ -110,7 +121,10 @@ record BackupManifest(
     }
   }
 
-  /** A machine group, whose file is like that of a {@link PlainGroup}. */
+  /**
+   * Describes the backup of a machine group. As for a {@link PlainGroup}, the group's file contains
+   * the content of a snapshot.
+   */
   record MachineGroup(String name, long term, long index, long bytes) {
     MachineGroup {
       GROUP_NAME.require(name);
@@ -139,17 +153,23 @@ record BackupManifest(
     return Placement.groupName(group) + "/" + file.name();
   }
 
-  /** Whether the manifest has the checksum of a file, so that {@code checksums} needs none. */
+  /**
+   * Returns true if the file belongs to a database checkpoint. The checksum of such a file is in
+   * the manifest, so the file {@code checksums} needs no line for it.
+   */
   static boolean isOfCheckpoint(String file) {
     return file.contains("/") && !file.endsWith("/batches");
   }
 
-  /** The file with the batches after a group's checkpoint, each after its length (4 bytes). */
+  /**
+   * Returns the name of the file that contains the batches after an event group's checkpoint. In
+   * that file, each batch is preceded by its length (4 bytes).
+   */
   static String batchesOf(int group) {
     return Placement.groupName(group) + "/batches";
   }
 
-  /** A part of the file {@link #batchesOf}. */
+  /** Encodes batches as a chunk of the file that {@link #batchesOf} names. */
   static Bytes encodeBatches(List<Mutations> batches) {
     var size = batches.stream().mapToInt(batch -> Integer.BYTES + batch.size()).sum();
     var buffer = ByteBuffer.allocate(size);
@@ -157,13 +177,18 @@ record BackupManifest(
     return Bytes.wrap(buffer.array());
   }
 
-  /** The names of the files of an event group, in the order of the stream. */
+  /**
+   * Returns the names of an event group's files, in the order in which a {@link BackupStream} sends
+   * them.
+   */
   List<String> filesOf(int group) {
     var checkpoint = checkpoints.get(group).files().stream().map(file -> fileOf(group, file));
     return Stream.concat(Stream.of(batchesOf(group)), checkpoint).toList();
   }
 
-  /** The names of the data files, in the order of the stream. */
+  /**
+   * Returns the names of all data files, in the order in which a {@link BackupStream} sends them.
+   */
   List<String> files() {
     return Stream.of(
             IntStream.range(0, eventGroups()).boxed().flatMap(group -> filesOf(group).stream()),
@@ -173,14 +198,20 @@ record BackupManifest(
         .toList();
   }
 
-  /** The size of the data files, without the few batches after the checkpoints. */
+  /**
+   * Returns the total size of the data files, excluding the few batches that follow the
+   * checkpoints.
+   */
   long expectedBytes() {
     return checkpoints.stream().mapToLong(EventGroup::bytes).sum()
         + plainGroups.stream().mapToLong(PlainGroup::bytes).sum()
         + machineGroups.stream().mapToLong(MachineGroup::bytes).sum();
   }
 
-  /** The manifest of a backup with nothing but the snapshots of these groups. */
+  /**
+   * Returns the manifest for a backup that contains only the snapshots of the given plain groups
+   * and machine groups.
+   */
   BackupManifest withOnly(Set<String> groups) {
     var plain = plainGroups.stream().filter(it -> groups.contains(it.name())).toList();
     var machines = machineGroups.stream().filter(it -> groups.contains(it.name())).toList();
@@ -212,8 +243,11 @@ record BackupManifest(
   }
 
   /**
-   * @throws BackupException if this build does not support the format version
-   * @throws IllegalArgumentException if the bytes are not a manifest
+   * Parses a manifest from its JSON form.
+   *
+   * @throws BackupException if this version of the library does not support the backup's format
+   *     version
+   * @throws IllegalArgumentException if the bytes are not a valid manifest
    */
   static BackupManifest parse(byte[] json) {
     var format = RecordJson.read(json, JsonNode.class).required("format").asInt();

@@ -21,16 +21,23 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** Makes the backups of this node, and tells the other nodes of the last one. Thread-safe. */
+/**
+ * The extension through which a node takes backups. It provides each new backup as a stream, which
+ * a {@link BackupWriter} stores. It also exchanges information about the last complete backup with
+ * the other nodes, so that any node can report that backup. This class is thread-safe.
+ */
 public final class BackupNode implements Extension {
-  /** Of a {@link #stream} over HTTP. */
+  /** The media type with which a backup {@link #stream} is sent over HTTP. */
   public static final String MEDIA_TYPE = "application/vnd.pekko-raft.backup";
 
   private static final ExtensionKey<BackupNode> ID = new ExtensionKey<>(BackupNode::new);
 
   private static final Duration EXCHANGE_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The least time between two inquiries about the last backup. */
+  /**
+   * The minimum time between two exchanges with the other nodes that are triggered by calls to
+   * {@link #last()}.
+   */
   private static final Duration EXCHANGE_INTERVAL = Duration.ofSeconds(15);
 
   private final ActorSystem<?> system;
@@ -40,7 +47,10 @@ public final class BackupNode implements Extension {
   private Optional<TypedService<Known, Known>> service = Optional.empty();
   private volatile Optional<BackupScope> scope = Optional.empty();
 
-  /** The last backup that the sender of a request or reply knows of. */
+  /**
+   * The request and the reply of an exchange between two nodes. It contains the last backup that
+   * the sender knows of.
+   */
   record Known(Optional<BackupInfo> last) {}
 
   private BackupNode(ActorSystem<?> system) {
@@ -54,7 +64,11 @@ public final class BackupNode implements Extension {
     return ID.apply(system);
   }
 
-  /** Called when the placement has started on this node. */
+  /**
+   * Includes the cluster's event groups and machine groups in all later backups from this node.
+   * This method is called when the placement, which assigns these groups to nodes, has started on
+   * this node.
+   */
   public void include(BackupScope placed) {
     scope = Optional.of(placed);
     service();
@@ -64,7 +78,11 @@ public final class BackupNode implements Extension {
     return scope.flatMap(BackupScope::eventGroups);
   }
 
-  /** The transport may start later than this extension, and a group in one JVM has none. */
+  /**
+   * Returns the service through which the nodes exchange the last backup, and creates the service
+   * if possible. Returns empty while this node has no transport: the transport may start later than
+   * this extension, and groups that run within a single JVM do not use a transport.
+   */
   private synchronized Optional<TypedService<Known, Known>> service() {
     var node = RaftNode.find(system);
     if (node.isPresent() && service.isEmpty()) {
@@ -76,7 +94,10 @@ public final class BackupNode implements Extension {
     return service;
   }
 
-  /** A new backup as {@link BackupFrame}s. It begins at the first read; close it in any case. */
+  /**
+   * Returns a new backup as a stream of {@link BackupFrame}s. The backup starts when the stream is
+   * first read. The caller must always close the stream.
+   */
   public InputStream stream() {
     var placed = scope;
     return new BackupStream(
@@ -85,7 +106,10 @@ public final class BackupNode implements Extension {
             BackupSource.open(system, this, placed, /* isForArchive= */ false, isCancelled));
   }
 
-  /** Like {@link #stream}, without the plain groups and the machine groups. */
+  /**
+   * Returns a new backup like {@link #stream}, but only of the event groups, without the plain
+   * groups and the machine groups.
+   */
   public InputStream streamEventStore() {
     return new BackupStream(
         system,
@@ -110,7 +134,10 @@ public final class BackupNode implements Extension {
     return last.get();
   }
 
-  /** Notes a complete backup on this node and on those that answer. Never fails. */
+  /**
+   * Records a completed backup as the last backup on this node, and on the other nodes that
+   * respond. The result does not fail if a node is unreachable or cannot write the record.
+   */
   public CompletionStage<Void> announce(BackupInfo backup) {
     return offer(new Known(Optional.of(backup))).thenCompose(done -> exchange());
   }

@@ -4,14 +4,19 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import java.util.Optional;
 
 /**
- * The groups of the placement, which a backup from any node contains.
+ * The groups that the library places on the cluster's nodes: the machine groups of {@code
+ * ClusterRaft}, and the event groups of the event store. A backup contains all of these groups,
+ * regardless of which node takes the backup.
  *
- * @param eventGroups empty in a cluster without the journal
+ * @param eventGroups empty if the cluster does not use the replicated journal
  */
 public record BackupScope(
     Placement placement, MachineSnapshots machines, Optional<EventGroups> eventGroups) {
 
-  /** Until the groups are placed, this node does not know which groups the cluster has. */
+  /**
+   * Throws an {@code IllegalStateException} if the groups have not been placed on nodes yet. Until
+   * then, this node does not know which groups the cluster has.
+   */
   static void requirePlaced(Placement placement) {
     if (!placement.placed().toCompletableFuture().isDone()) {
       throw new IllegalStateException("The groups of the cluster have not started on this node.");

@@ -31,13 +31,25 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Provides the content of one backup: a snapshot of each plain group on this node and of each
- * machine group, and the {@link EventGroupFiles}. They stay readable until {@link #close}, while
- * the cluster goes on writing. For one reader.
+ * Collects the content of one backup from a running cluster, and provides it as files to a {@link
+ * BackupStream} or to the archive (the continuous backup). The content consists of:
+ *
+ * <ul>
+ *   <li>a snapshot of each plain group (a group whose peers the application spawns itself) on this
+ *       node;
+ *   <li>a snapshot of each machine group (a group of {@code ClusterRaft});
+ *   <li>the {@link EventGroupFiles}, which contain the event store's data.
+ * </ul>
+ *
+ * <p>The files stay readable until {@link #close} is called, while the cluster continues to accept
+ * writes. An instance supports a single reader.
  */
 public final class BackupSource implements BackupContent {
 
-  /** For how long the archive waits for a machine group, before it goes on without it. */
+  /**
+   * How long an upload to the archive retries taking a machine group's snapshot, before it
+   * continues without that group.
+   */
   public static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(5);
 
   private static final int CHUNK_BYTES = 256 << 10;
@@ -51,7 +63,7 @@ public final class BackupSource implements BackupContent {
   private final List<BackupManifest.PlainGroup> plainGroups = new ArrayList<>();
   private MachineCopies machines = MachineCopies.NONE;
 
-  /** Empty if the node has no event store. */
+  /** The files of the event groups; empty if the node has no event store. */
   private Optional<EventGroupFiles> eventFiles = Optional.empty();
 
   private final PendingFiles files = new PendingFiles();
@@ -64,11 +76,12 @@ public final class BackupSource implements BackupContent {
   }
 
   /**
-   * Takes the snapshots and the checkpoints. Does not block. Fails with the reason if no backup can
-   * be made, after it has repeated the failed step for 20 s.
+   * Takes the snapshots and the database checkpoints for a new backup. This method does not block.
+   * A failed step is retried for 20 seconds, after which the result fails with the reason.
    *
-   * @param isForArchive whether a machine group that gives no snapshot is only noted as missing.
-   *     The archive must go on with the event store, and reports such a group itself
+   * @param isForArchive if true, a machine group that provides no snapshot within {@link
+   *     #ARCHIVE_PATIENCE} is recorded as missing instead of failing the backup. The archive must
+   *     continue to back up the event store, and reports such a group itself
    */
   public static CompletableFuture<BackupSource> open(
       ActorSystem<?> system,
@@ -93,7 +106,10 @@ public final class BackupSource implements BackupContent {
             });
   }
 
-  /** Like {@link #open}, with only the event groups, which is all that an export reads. */
+  /**
+   * Opens a source like {@link #open}, but only with the event groups, which are all that an export
+   * reads.
+   */
   static CompletableFuture<BackupSource> ofEventStore(
       ActorSystem<?> system, BackupNode node, EventGroups data, BooleanSupplier isCancelled) {
     var source = new BackupSource(system, node, isCancelled);
@@ -102,7 +118,10 @@ public final class BackupSource implements BackupContent {
         .thenApply(done -> source.describe(Optional.of(BackupScope.of(data))));
   }
 
-  /** Whether a backup from this node has groups that the placement does not run. */
+  /**
+   * Returns true if this node runs any plain groups, which are groups that belong neither to the
+   * event store nor to {@code ClusterRaft}.
+   */
   public static boolean hasPlainGroups(ActorSystem<?> system) {
     return new LocalSnapshots(system).groups().stream().anyMatch(name -> isPlain(system, name));
   }
@@ -111,7 +130,10 @@ public final class BackupSource implements BackupContent {
     return !PlacementTable.isOfEventStore(group) && !GroupNames.get(system).isOfMachineGroup(group);
   }
 
-  /** Blocks if there are plain groups. */
+  /**
+   * Takes a snapshot of each plain group on this node. This method blocks if there are any plain
+   * groups.
+   */
   private void takeSnapshots(boolean hasPlacement) {
     var local = new LocalSnapshots(system);
     var names = local.groups();
@@ -205,7 +227,10 @@ public final class BackupSource implements BackupContent {
     return this;
   }
 
-  /** Repeats an attempt until it succeeds, and returns its result. Blocks. */
+  /**
+   * Retries an attempt until it succeeds, and returns its result. Throws the last failure if {@link
+   * ConsistentCut#PATIENCE} passes or the backup is canceled. This method blocks.
+   */
   private <T> T patiently(Supplier<CompletableFuture<T>> attempt) {
     return CompletionStages.await(
         ConsistentCut.patiently(

@@ -19,32 +19,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A backup as {@link BackupFrame}s. Each chunk is fetched when the reader asks for it, so the
- * reader sets the pace for all nodes. A failure becomes the last frame. For one thread at a time.
+ * An input stream that takes a backup, and encodes it as {@link BackupFrame}s for a {@link
+ * BackupWriter}.
+ *
+ * <p>Each chunk is fetched only when the reader asks for it, so the reader sets the pace for all
+ * nodes. A failure is not thrown, but is sent as the last frame. The stream must be used by only
+ * one thread at a time.
  */
 final class BackupStream extends InputStream {
   private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
 
-  /** A snapshot, or a node that has died, may take minutes. The connection must not look idle. */
+  /**
+   * How long the stream waits for data before it sends a {@code WAITING} frame. Taking a snapshot
+   * or waiting for a failed node may take minutes, during which the connection must not look idle.
+   */
   private static final Duration WAITING_INTERVAL = Duration.ofSeconds(1);
 
   private static final int MAX_RESTARTS = 2;
 
   private final Supplier<CompletableFuture<BackupSource>> opener;
 
-  /** The attempt to take the snapshots; null before the first read, and after a restart. */
+  /**
+   * The attempt to take the snapshots and checkpoints. Null before the first read, and after a
+   * restart until the next read.
+   */
   private @Nullable CompletableFuture<BackupSource> opening;
 
-  /** The result of {@code opening}; null until it is complete. */
+  /** The result of {@code opening}; null until that future has completed. */
   private @Nullable BackupSource source;
 
-  /** The part of the current frame that is not read yet. */
+  /** The part of the current frame that has not been read yet. */
   private ByteBuffer frame = ByteBuffer.allocate(0);
 
-  /** The files that have not ended yet; the first is the current one. */
+  /**
+   * The files that have not been sent completely. The first element is the file that is currently
+   * being sent.
+   */
   private final Deque<String> files = new ArrayDeque<>();
 
-  /** The request for the next chunk, while it is not answered. */
+  /** The pending request for the next chunk; null if no request is in flight. */
   private @Nullable CompletableFuture<Bytes> reading;
 
   private int restarts;
@@ -52,7 +65,10 @@ final class BackupStream extends InputStream {
   private volatile boolean isClosed;
 
   /**
-   * @param open begins an attempt, which gives up when its argument returns true
+   * Creates a stream whose backup starts at the first read.
+   *
+   * @param open starts an attempt to open a {@link BackupSource}. Its argument is a cancellation
+   *     check, and the attempt stops retrying when that check returns true
    */
   BackupStream(
       ActorSystem<?> system, Function<BooleanSupplier, CompletableFuture<BackupSource>> open) {
@@ -101,11 +117,16 @@ final class BackupStream extends InputStream {
     }
     files.addAll(source.files());
     var manifest = source.next(files.remove()).join();
-    hasEnded = files.isEmpty(); // A cluster without the journal may have no machine group yet.
+    // There may be no data files, because a cluster without the journal may have no machine group
+    // yet.
+    hasEnded = files.isEmpty();
     return new BackupFrame(Kind.MANIFEST, manifest);
   }
 
-  /** Returns null if the result does not come in time. */
+  /**
+   * Waits for {@code result} for at most {@link #WAITING_INTERVAL}. Returns null if the future has
+   * not completed by then.
+   */
   private static <T> @Nullable T awaitBriefly(CompletableFuture<T> result) {
     return result
         .copy()
@@ -138,8 +159,8 @@ final class BackupStream extends InputStream {
   }
 
   /**
-   * Begins the backup again after a failed read. The replica has probably died or is damaged, so
-   * its group gets another leader, from which the next attempt reads.
+   * Restarts the backup after a failed read. The replica that was being read has probably crashed
+   * or is corrupt. In that case its group elects another leader, from which the next attempt reads.
    */
   private BackupFrame restart() {
     source.close();

@@ -12,9 +12,12 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a {@link BackupDirectory} chunk by chunk, one file after the other. The checksums come
- * last, and so mark it as complete. The methods block, and throw a {@link
- * io.pekkoraft.admin.backup.BackupException}. Not thread-safe.
+ * Writes a backup to an object store, one file after the other and chunk by chunk, in the layout
+ * that {@link BackupDirectory} reads. {@link #finish} writes the file {@code checksums} last, so
+ * the presence of that file marks the backup as complete.
+ *
+ * <p>The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException} on failure.
+ * This class is not thread-safe.
  */
 public final class BackupUpload implements AutoCloseable {
 
@@ -23,11 +26,14 @@ public final class BackupUpload implements AutoCloseable {
   private final MessageDigest digest = Sha256.newDigest();
   private final StringBuilder checksums = new StringBuilder();
 
-  /** The file that is being written; null between two files. */
+  /** The upload of the file that is being written; null between two files. */
   private ObjectStore.@Nullable Upload current;
 
   /**
-   * @param folder empty, or ends with {@code /}
+   * Creates an upload into a folder of {@code store}.
+   *
+   * @param folder the backup's folder within the store, which is either empty or ends with {@code
+   *     /}
    */
   public BackupUpload(ObjectStore store, String folder) {
     this.store = store;
@@ -56,22 +62,26 @@ public final class BackupUpload implements AutoCloseable {
     return current;
   }
 
-  /** Writes a whole file. */
+  /** Writes a complete file with the given content. */
   public void put(String file, byte[] content) {
     append(file, Bytes.wrap(content));
     endFile(file);
   }
 
   /**
-   * Writes all files of a source, and waits for each of their chunks.
+   * Writes all files of {@code source}, blocking until each chunk arrives.
    *
-   * @param onChunk gets the size of each chunk, and may pause or throw
+   * @param onChunk called with the size of each chunk in bytes. It may pause to limit the rate, or
+   *     throw to abort the upload
    */
   public void putAll(BackupFiles source, IntConsumer onChunk) {
     source.files().forEach(file -> put(file, source, onChunk));
   }
 
-  /** Like {@link #putAll}, for the next file of the source. */
+  /**
+   * Writes a single file of {@code source} in the same way as {@link #putAll}. The file must be the
+   * next file in the source's order.
+   */
   public void put(String file, BackupFiles source, IntConsumer onChunk) {
     var chunk = CompletionStages.await(source.next(file));
     for (; chunk.size() > 0; chunk = CompletionStages.await(source.next(file))) {
@@ -85,7 +95,7 @@ public final class BackupUpload implements AutoCloseable {
     store.put(folder + BackupDirectory.CHECKSUMS, checksums.toString().getBytes(UTF_8));
   }
 
-  /** Discards an unfinished file. The finished ones stay. */
+  /** Discards the file that is being written, if any. Files that have been completed are kept. */
   @Override
   public void close() {
     if (current != null) {

@@ -21,7 +21,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Stores a stream of {@link BackupFrame}s as a {@link BackupDirectory}. For one use. */
+/**
+ * Reads a stream of {@link BackupFrame}s from a node, and stores the backup in a local directory,
+ * from which a {@link BackupDirectory} can read it. The writer limits the rate at which it reads
+ * the stream. An instance can be used only once.
+ */
 public final class BackupWriter {
   public static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
@@ -32,13 +36,19 @@ public final class BackupWriter {
   private final List<Path> written = new ArrayList<>();
   private long bytes;
 
-  /** The node has voided the stream so far. */
+  /**
+   * Signals that the node has restarted the backup, so that everything received so far must be
+   * discarded.
+   */
   private static final class Restart extends RuntimeException {
     private static final long serialVersionUID = 1L;
   }
 
   /**
-   * @throws IllegalArgumentException if the rate is too low
+   * Creates a writer for one backup into {@code directory}.
+   *
+   * @throws IllegalArgumentException if {@code bytesPerSecond} is less than {@link
+   *     #MIN_BYTES_PER_SECOND}
    */
   public BackupWriter(
       Path directory,
@@ -56,10 +66,12 @@ public final class BackupWriter {
   }
 
   /**
-   * Blocks until the backup is durable. After any failure, its files are deleted.
+   * Writes the backup, and blocks until it is durable. After any failure, the files that were
+   * written are deleted.
    *
-   * @param source opens the stream, once the directory is known to be usable
-   * @throws BackupException if the directory has data, or the backup fails
+   * @param source opens the stream of frames. It is called only after the directory has been found
+   *     to be usable
+   * @throws BackupException if the directory already contains data, or if the backup fails
    */
   public BackupInfo write(Supplier<InputStream> source) {
     var target = new NewDirectory(directory);
@@ -103,7 +115,9 @@ public final class BackupWriter {
     var json = next(in, Kind.MANIFEST).content();
     var manifest = BackupManifest.parse(json.array());
     var store = new DirectoryStore(directory);
-    // Of two backups into one directory, the second must neither replace nor delete a file.
+    // Create the manifest only if it does not exist, and before noting any file for cleanup. If two
+    // backups are written to the same directory, the second must neither replace nor delete a file
+    // of the first.
     if (!store.create(BackupManifest.FILE, json.array())) {
       throw new FileAlreadyExistsException(BackupManifest.FILE);
     }

@@ -21,36 +21,51 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Finds the last batch of each event group at one instant, for a backup or an export.
+ * Determines the last batch of writes of each event group at one common instant, so that a backup
+ * or an export is consistent across the groups. Each event group stores a share of the event
+ * store's entities, and has a <em>writer</em>, the actor on the leader's node that proposes the
+ * group's numbered batches.
  *
- * <p>Reading the groups one after the other would not do. If an order is written to group 0 just
- * after that group was read, and the payment to group 1 just before that group is read, the backup
- * has a payment without an order.
+ * <p>Reading the groups one after the other would not be enough. If an order is written to group 0
+ * just after that group was read, and the payment is written to group 1 just before that group is
+ * read, the backup contains a payment without an order.
  *
- * <p>So the cut collects twice (Afek et al., "Atomic Snapshots of Shared Memory", 1993). First it
- * pauses each writer and notes its last batch, say 900 and 450. When all writers have paused, it
- * reads each group's last batch linearizably. If these are still 900 and 450, both groups were in
- * these states between the two passes. Otherwise the attempt fails. The pause only makes success
- * likely, so no clock, leader change or lost message can make a wrong cut pass.
+ * <p>This class therefore uses a double collect (Afek et al., "Atomic Snapshots of Shared Memory",
+ * 1993). First, it pauses each writer and notes the writer's last batch, say 900 and 450. When all
+ * writers have paused, it reads each group's last batch linearizably. If the batches are still 900
+ * and 450, both groups were in these states at the same time, between the two passes. Otherwise,
+ * the attempt fails. The pause only makes success likely, and correctness does not depend on it. No
+ * wrong clock, leader change or lost message can therefore cause an inconsistent result to be
+ * accepted.
  */
 public final class ConsistentCut {
-  /** For how long attempts are repeated, for example during an election. */
+  /** How long failed attempts are retried, for example while a group elects a leader. */
   static final Duration PATIENCE = Duration.ofSeconds(20);
 
-  /** Lets the writers work off the requests that a failed attempt has held up. */
+  /**
+   * The delay before a retry, which lets the writers process the requests that queued up while the
+   * failed attempt paused them.
+   */
   private static final Duration BACKOFF = Duration.ofSeconds(1);
 
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
 
   private ConsistentCut() {}
 
-  /** Repeats an attempt for {@link #PATIENCE}, and asks {@code isCancelled} after each failure. */
+  /**
+   * Retries an attempt until it succeeds, for up to {@link #PATIENCE}. After each failure, the
+   * retries also stop if {@code isCancelled} returns true.
+   */
   static <T> CompletableFuture<T> patiently(
       Supplier<CompletableFuture<T>> attempt, SystemClock clock, BooleanSupplier isCancelled) {
     return patiently(attempt, PATIENCE, BACKOFF, clock, isCancelled);
   }
 
-  /** Repeats an attempt until it succeeds, or {@code patience} has passed. */
+  /**
+   * Retries an attempt, waiting {@code backoff} after each failure, until it succeeds, {@code
+   * patience} has passed, or {@code isCancelled} returns true. If no attempt succeeds, the result
+   * fails with the last failure.
+   */
   static <T> CompletableFuture<T> patiently(
       Supplier<CompletableFuture<T>> attempt,
       Duration patience,
@@ -83,7 +98,10 @@ public final class ConsistentCut {
                                 : repeat(attempt, backoff, clock, givesUp)));
   }
 
-  /** The leader of each group. No writer should pause unless all groups have one. */
+  /**
+   * Finds the leader of each event group. This is a separate step before {@link #attempt}, because
+   * no writer should be paused unless every group has a leader.
+   */
   static CompletableFuture<List<PeerId>> leaders(EventGroups data, SystemClock clock) {
     BackupScope.requirePlaced(data.placement());
     return forAll(
@@ -92,7 +110,10 @@ public final class ConsistentCut {
         "has no leader");
   }
 
-  /** Returns the last batch of each group at one instant. The writers resume in any case. */
+  /**
+   * Makes one attempt to determine the last batch of each group at one common instant. The writers
+   * are resumed whether the attempt succeeds or fails.
+   */
   static CompletableFuture<List<BatchPosition>> attempt(
       EventGroups data, List<PeerId> leaders, SystemClock clock) {
     var pauses =
@@ -111,7 +132,8 @@ public final class ConsistentCut {
             group -> clock.orTimeout(readFence(data, group).copy(), limit))
         .thenCompose(
             fences -> CompletionStages.all(pauses).thenApply(all -> positionsOf(all, fences)))
-        // A pause that begins only after the attempt has failed is ended then.
+        // Resume each writer. If a pause takes effect only after the attempt has failed, that
+        // writer is resumed at that point.
         .whenComplete(
             (cut, failure) -> pauses.forEach(pause -> pause.thenAccept(it -> it.resume().run())));
   }
@@ -124,10 +146,12 @@ public final class ConsistentCut {
   }
 
   /**
-   * Fails with an {@link IllegalStateException} unless the batches belong to one instant.
+   * Performs the double collect, and returns the fence of each group, which identifies the group's
+   * last batch. The result fails with an {@link IllegalStateException} unless the last batches are
+   * the same in both passes, and thus belong to one instant.
    *
-   * @param hold pauses the writer of a group, and returns its last batch
-   * @param read returns the present fence of a group
+   * @param hold pauses the writer of a group, and returns the number of its last batch
+   * @param read reads the current fence of a group linearizably
    */
   static CompletableFuture<List<Fence>> collectTwice(
       int groups,
@@ -155,8 +179,10 @@ public final class ConsistentCut {
   }
 
   /**
-   * The read waits for a leader. The first peer that claims to lead is taken, because a silent one
-   * would delay the cut. If it is deposed, the second pass shows that.
+   * Finds the leader of a group. The initial read serves only to wait until the group has a leader.
+   * The first peer that reports itself as the leader is chosen, because waiting for an unresponsive
+   * peer would delay the attempt. If the chosen peer has been deposed and is out of date, the
+   * second pass of the double collect detects that.
    */
   private static CompletableFuture<PeerId> locate(EventGroups data, int group) {
     return readFence(data, group)
@@ -181,8 +207,9 @@ public final class ConsistentCut {
   }
 
   /**
-   * Asks all groups at once, and returns their answers in their order. If one fails, the result
-   * fails with an {@link IllegalStateException} that names the group and the {@code problem}.
+   * Sends a request to all groups in parallel, and returns the responses in the order of the group
+   * numbers. If a request fails, the result fails with an {@link IllegalStateException} that names
+   * the group and the {@code problem}.
    */
   public static <T> CompletableFuture<List<T>> forAll(
       int groups, IntFunction<? extends CompletionStage<T>> request, String problem) {

@@ -17,13 +17,18 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The event groups of a backup, as the nodes of their leaders hold them: for each a checkpoint, and
- * the batches from there to a {@link ConsistentCut}.
+ * The part of a backup that contains the event store's data, which is read from the nodes of the
+ * event groups' leaders. For each event group, it consists of a database checkpoint and the batches
+ * of writes from that checkpoint up to a {@link ConsistentCut}, an instant that is common to all
+ * groups.
  *
- * <p>A checkpoint flushes the replica and links all its files, which is too slow for the pause of
- * the writers that a cut needs. So the checkpoints come first, say at batches 890 and 447, and the
- * cut then finds 900 and 450. A checkpoint retains the batches after it, so the backup adds those
- * 10 and 3 batches, and a restore applies them. No method blocks. For one reader.
+ * <p>Taking a checkpoint flushes the replica's database and hard-links all its files. That is too
+ * slow to do while the groups' writes are paused for the consistent cut. The checkpoints are
+ * therefore taken first, say at batches 890 and 447, and the consistent cut then finds batches 900
+ * and 450. A replica retains the batches that follow a checkpoint, so the backup adds those 10 and
+ * 3 batches, and a restore applies them.
+ *
+ * <p>No method blocks. An instance supports a single reader.
  */
 final class EventGroupFiles implements AutoCloseable {
 
@@ -33,7 +38,10 @@ final class EventGroupFiles implements AutoCloseable {
   private final List<BatchPosition> cut;
   private final SystemClock clock;
 
-  /** When the checkpoints were last renewed. Their nodes delete them unless that goes on. */
+  /**
+   * The monotonic time at which the leases on the checkpoints were last renewed. A node deletes its
+   * checkpoint if the lease is not renewed regularly.
+   */
   private long renewedNanos;
 
   private EventGroupFiles(
@@ -44,7 +52,10 @@ final class EventGroupFiles implements AutoCloseable {
     renew();
   }
 
-  /** Fails with an {@link IllegalStateException} that has the reason. */
+  /**
+   * Makes one attempt to take a checkpoint of each event group and to find a consistent cut. If the
+   * attempt fails, the result fails with an {@link IllegalStateException} that gives the reason.
+   */
   static CompletableFuture<EventGroupFiles> attempt(EventGroups data, SystemClock clock) {
     return ConsistentCut.leaders(data, clock).thenCompose(leaders -> attempt(data, leaders, clock));
   }
@@ -96,7 +107,11 @@ final class EventGroupFiles implements AutoCloseable {
     }
   }
 
-  /** Each read also keeps the checkpoints of the groups whose turn comes later. */
+  /**
+   * Wraps the reader of a file, so that its errors name the group, and so that reading periodically
+   * renews the leases on all checkpoints. Without the renewal, the checkpoints of the groups that
+   * are read later would be deleted.
+   */
   private Supplier<CompletableFuture<Bytes>> reading(
       int group, Supplier<CompletableFuture<Bytes>> next) {
     return () -> {
@@ -121,7 +136,7 @@ final class EventGroupFiles implements AutoCloseable {
     checkpoints.forEach(RemoteCheckpoint::close);
   }
 
-  /** Reads the batches between a checkpoint and the cut. */
+  /** Reads the batches of one event group between its checkpoint and the consistent cut. */
   static final class LaterBatches {
 
     private final BatchPosition end;
@@ -154,8 +169,9 @@ final class EventGroupFiles implements AutoCloseable {
   }
 
   /**
-   * Reads a file of a checkpoint, and compares it with the checksum from when it was written. A
-   * damaged replica would otherwise become a backup with valid checksums.
+   * Reads a file of a checkpoint, and verifies it against the checksum that was recorded when the
+   * file was written. Without this check, a corrupt replica would produce a backup with valid
+   * checksums.
    */
   static final class CheckedFile {
 
@@ -182,7 +198,9 @@ final class EventGroupFiles implements AutoCloseable {
       if (chunk.size() > 0 || checksum.value() == file.checksum()) {
         return CompletableFuture.completedFuture(chunk);
       }
-      // The holder then gives up a damaged replica, so that the next attempt reads another.
+      // Report the mismatch to the node that holds the checkpoint. If the file is corrupt there,
+      // that node quarantines its replica (takes it out of service), so that the next attempt reads
+      // from another replica.
       return reportMismatch
           .get()
           .handle(

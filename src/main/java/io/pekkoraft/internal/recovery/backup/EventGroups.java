@@ -8,7 +8,11 @@ import io.pekkoraft.internal.store.writer.EventWriters;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 
-/** The event groups, and the machine groups beside them, as a backup needs them. */
+/**
+ * Bundles the components through which a backup or the archive accesses the cluster's event groups
+ * (the groups that store the event store's entities) and its machine groups (the groups of {@code
+ * ClusterRaft}).
+ */
 public record EventGroups(
     Placement placement,
     EventWriters writers,

@@ -13,17 +13,23 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
- * Writes the data of a store's old groups into {@link StagedGroups}, whose number may differ. If it
- * is the same, the files are copied as they are. Otherwise each key is rewritten: see {@link
- * Regrouping}.
+ * Writes the data of a backed-up event store into the databases of a new cluster ({@link
+ * StagedGroups}), which may have a different number of event groups. The groups of the backup are
+ * called the <em>old groups</em>, and the groups of the new cluster the <em>new groups</em>. If the
+ * number of groups is the same, the files are copied unchanged. Otherwise, each key is rewritten
+ * into the new group to which it belongs; see {@link Regrouping}.
  *
- * <p>Call {@link #fill} for each old group in ascending order, then {@link #write} for the later
- * changes, and {@link #finish} at the end. This class has no state. So after a crash, go on from
- * any earlier call whose predecessors were durable. The methods block.
+ * <p>Call {@link #fill} for each old group in ascending order, then {@link #write} for the changes
+ * that follow the backup, and finally {@link #finish}. This class keeps no progress of its own.
+ * After a crash, the caller can therefore resume from any earlier call, provided that the effects
+ * of all calls before it were durable. The methods block.
  */
 public final class GroupRewrite {
 
-  /** About how much smaller keys and values are in a table. It only scales the progress. */
+  /**
+   * The approximate factor by which keys and values are compressed in a RocksDB table file. It is
+   * used only to estimate the progress.
+   */
   private static final int COMPRESSION = 2;
 
   private final StagedGroups staged;
@@ -32,8 +38,11 @@ public final class GroupRewrite {
   private final Path scratch;
 
   /**
-   * @param staged may have only some of the new groups
-   * @param scratch a directory for one old group at a time, which is created and deleted again
+   * Creates a rewrite from {@code oldCount} groups to {@code newCount} groups.
+   *
+   * @param staged the databases of the new groups. They may cover only some of the new groups
+   * @param scratch a temporary directory that holds one old group at a time. This class creates and
+   *     deletes the directory
    */
   public GroupRewrite(
       StagedGroups staged, StoreFiles files, int oldCount, int newCount, Path scratch) {
@@ -47,22 +56,29 @@ public final class GroupRewrite {
     return regrouping.from().equals(regrouping.to());
   }
 
-  /** The staged groups that get keys of an old group. */
+  /**
+   * Returns the new groups in {@code staged} that receive keys from the old group {@code source}.
+   */
   private List<Integer> targetsOf(int source) {
     return regrouping.targetsOf(source).stream().filter(staged::includes).toList();
   }
 
-  /** Whether a staged group needs anything of an old group. */
+  /**
+   * Returns true if any new group in {@code staged} receives keys from the old group {@code
+   * source}.
+   */
   public boolean needs(int source) {
     return !targetsOf(source).isEmpty();
   }
 
   /**
-   * Durably adds an old group of a backup, if it is needed. The first old group of a new one
-   * replaces what that has.
+   * Durably copies the data of the old group {@code source} from a backup into the new groups that
+   * need it. If {@code source} is the first old group from which a new group receives keys, the new
+   * group's existing data is discarded first.
    *
-   * @param progress gets {@link BackupDirectory#bytesOfGroup} in parts, and may pause or throw
-   * @throws io.pekkoraft.admin.backup.BackupException if the backup is damaged
+   * @param progress receives byte counts that add up to {@link BackupDirectory#bytesOfGroup} if the
+   *     group is needed. It may pause or throw
+   * @throws io.pekkoraft.admin.backup.BackupException if the backup is corrupt or incomplete
    */
   public void fill(BackupDirectory backup, int source, LongConsumer progress) {
     if (keepsGroups()) {
@@ -85,7 +101,10 @@ public final class GroupRewrite {
   }
 
   /**
-   * @param onPage gets the size of each page, and 0 while the files are copied
+   * Restores an old group into the scratch directory, and distributes its keys to the new groups.
+   *
+   * @param onPage receives the size in bytes of each page of keys. It is called with 0 while the
+   *     files are being copied
    */
   private void rewrite(BackupDirectory backup, int source, LongConsumer onPage) {
     var setAside = Mutations.builder();
@@ -107,7 +126,8 @@ public final class GroupRewrite {
           copied -> onPage.accept(0));
       loader.finish();
     } finally {
-      // Durably, because it may have deleted data, and no later step would look for it.
+      // Delete the scratch directory durably, because it may contain data that the application has
+      // deleted, and no later step would clean it up.
       files.delete(scratch);
       files.sync(scratch.getParent());
     }
@@ -115,7 +135,10 @@ public final class GroupRewrite {
     staged.flush();
   }
 
-  /** Applies changes of an old group. They are durable after {@link StagedGroups#flush}. */
+  /**
+   * Applies changes of the old group {@code source} to the new groups. The changes are durable
+   * after {@link StagedGroups#flush}.
+   */
   public void write(int source, Mutations changes) {
     if (keepsGroups()) {
       staged.write(source, changes);
@@ -124,7 +147,11 @@ public final class GroupRewrite {
     }
   }
 
-  /** Like {@link StagedGroups#offsetBound}, but also correct before {@link #finish}. */
+  /**
+   * Returns the highest offset that the former cluster can have assigned by the time {@code
+   * nowMicros}. Unlike {@link StagedGroups#offsetBound}, the result is also correct before {@link
+   * #finish} has been called.
+   */
   public long offsetBound(long nowMicros) {
     var bound = staged.offsetBound(nowMicros);
     if (keepsGroups()) {
@@ -137,9 +164,10 @@ public final class GroupRewrite {
   }
 
   /**
-   * Lets each new group continue where its old ones end. Call it before {@link
-   * StagedGroups#offsetBound} and {@link StagedGroups#raiseCeiling}. It gives the same keys on each
-   * node, and its time does not depend on the amount of data.
+   * Completes the rewrite by merging the per-group records of the old groups, such as their last
+   * offsets, so that each new group continues where its old groups ended. Call this method before
+   * {@link StagedGroups#offsetBound} and {@link StagedGroups#raiseCeiling}. It produces the same
+   * keys on each node, and its duration does not depend on the amount of data.
    */
   public void finish() {
     if (keepsGroups()) {

@@ -9,7 +9,12 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The last complete backup that this node knows of, kept in its data directory. Thread-safe. */
+/**
+ * Remembers the most recent complete backup that this node knows about, so that the age of the
+ * backup can be reported and an alert can be raised when it is too old. {@link BackupNode} passes
+ * in both the backups that this node takes and the backups that other nodes report. The information
+ * is stored in the data directory, so it survives a restart. This class is thread-safe.
+ */
 final class LastBackup {
   private static final Logger LOG = LoggerFactory.getLogger(LastBackup.class);
 
@@ -18,7 +23,10 @@ final class LastBackup {
   private final ClusterClock clock;
   private volatile Optional<BackupInfo> last = Optional.empty();
 
-  /** Blocks. */
+  /**
+   * Reads the stored information from the data directory, and ignores the file if it is unreadable.
+   * This constructor blocks.
+   */
   LastBackup(Path dataDirectory, ClusterClock clock) {
     this.clock = clock;
     this.file = NodeFile.in(dataDirectory.toString(), "last-backup", BackupInfo.class);
@@ -34,12 +42,19 @@ final class LastBackup {
     return last.filter(this::isPossible);
   }
 
-  /** A backup from the future would hide all later ones, and silence the alert about their age. */
+  /**
+   * Returns false if the time of the backup is further in the future than clock skew can explain.
+   * Such a backup must be ignored, because it would appear newer than all later backups and would
+   * suppress the alert about the age of the last backup.
+   */
   private boolean isPossible(BackupInfo backup) {
     return !backup.time().isAfter(clock.read().instant().plus(ClusterClock.MAX_SKEW));
   }
 
-  /** Keeps a backup unless a later one is known. Blocks. */
+  /**
+   * Records {@code backup} as the last backup, unless its time is in the future or a backup that is
+   * at least as recent is already known. This method blocks.
+   */
   synchronized void offer(BackupInfo backup) {
     if (!isPossible(backup)
         || get().filter(known -> !backup.time().isAfter(known.time())).isPresent()) {
@@ -47,7 +62,8 @@ final class LastBackup {
     }
     last = Optional.of(backup);
     try {
-      if (Files.isDirectory(dataDirectory)) { // A node without replicas has none.
+      // A node that stores no replicas has no data directory.
+      if (Files.isDirectory(dataDirectory)) {
         file.write(backup);
       }
     } catch (IOException e) {

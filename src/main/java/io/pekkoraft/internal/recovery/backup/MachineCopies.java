@@ -10,7 +10,14 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** The snapshots of the machine groups that one backup has taken. Not thread-safe. */
+/**
+ * The snapshots of the machine groups that {@link MachineSnapshots} has copied for one backup,
+ * together with the names of the groups that could not be copied. A machine group is a Raft group
+ * that runs an application's state machine and that the library places on the cluster nodes.
+ *
+ * <p>Each snapshot is held in a temporary file, which {@link #close} deletes. This class is not
+ * thread-safe.
+ */
 public final class MachineCopies implements AutoCloseable {
   static final MachineCopies NONE = new MachineCopies(List.of(), new TreeMap<>());
 
@@ -18,7 +25,9 @@ public final class MachineCopies implements AutoCloseable {
   private final SortedMap<String, String> missing;
 
   /**
-   * @param missing why a group has no copy, by its name
+   * Creates the result of copying the snapshots.
+   *
+   * @param missing for each group that could not be copied, the reason, keyed by group name
    */
   MachineCopies(List<MachineSnapshots.Copy> copies, SortedMap<String, String> missing) {
     this.copies = copies;
@@ -33,12 +42,18 @@ public final class MachineCopies implements AutoCloseable {
     return List.copyOf(missing.keySet());
   }
 
-  /** Why groups are missing, as sentences; empty if none is. */
+  /**
+   * Returns sentences that explain why groups could not be copied, or empty if all groups were
+   * copied.
+   */
   public Optional<String> problem() {
     return missing.isEmpty() ? Optional.empty() : Optional.of(String.join(" ", missing.values()));
   }
 
-  /** The last index in each snapshot; empty for a group that is missing. */
+  /**
+   * Returns the last log index that each snapshot includes, keyed by group name. The value is empty
+   * for a group that could not be copied.
+   */
   public SortedMap<String, Optional<LogIndex>> lastIndexes() {
     var indexes = new TreeMap<String, Optional<LogIndex>>();
     groups().forEach(group -> indexes.put(group.name(), Optional.of(LogIndex.of(group.index()))));
@@ -51,11 +66,15 @@ public final class MachineCopies implements AutoCloseable {
   }
 
   /**
-   * The files of a backup that has nothing but these snapshots.
+   * Returns the files of a backup that contains only these snapshots and a manifest. The archive
+   * (the continuous backup) stores such backups periodically.
    *
-   * @param began the snapshots have all commands before this time
-   * @param ended the snapshots have no command after this time
-   * @param unchanged the groups that were not copied, with the folders of their current snapshots
+   * @param began the time at which copying started. The snapshots include all commands that were
+   *     committed before this time
+   * @param ended the time at which copying finished. The snapshots include no command after this
+   *     time
+   * @param unchanged the groups that were not copied because they have not changed, each mapped to
+   *     the archive folder that contains its current snapshot
    */
   public BackupFiles files(
       int format, Instant began, Instant ended, Map<String, String> unchanged) {

@@ -39,12 +39,18 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Fetches snapshots of the machine groups, for a backup or the archive. This node need not have a
- * replica, so it asks the node of the leader.
+ * Fetches snapshots of the machine groups for a backup or for the archive (the continuous backup).
+ * A machine group is a Raft group that runs an application's state machine and that the library
+ * places on the cluster nodes. The node that takes the backup may have no replica of a group, so it
+ * requests the snapshot from the node of the group's leader. This class also answers such requests
+ * from other nodes.
  *
- * <p>The snapshot is copied to a temporary file at once. A backup may need hours before it reads
- * that file, and the leader would have replaced its own by then. So the leader keeps nothing open,
- * and its failure no longer fails the backup. Thread-safe; no method blocks.
+ * <p>Each snapshot is copied to a local temporary file immediately. A backup may run for hours
+ * before it reads the snapshot, and by then the leader may have replaced its own snapshot file.
+ * With a local copy, the leader does not have to keep a file open, and a later failure of the
+ * leader does not fail the backup.
+ *
+ * <p>This class is thread-safe, and its methods do not block.
  */
 public final class MachineSnapshots {
   private static final int CHUNK_BYTES = 256 << 10;
@@ -60,14 +66,16 @@ public final class MachineSnapshots {
   private final TypedService<Take, SnapshotMeta> takes;
   private final TypedService<Read, Chunk> reads;
 
-  /** Asks for a snapshot that includes the entry at {@code barrier}. */
+  /** Requests a snapshot of {@code group} that includes the log entry at index {@code barrier}. */
   record Take(String group, LogIndex barrier) {}
 
   record Read(String group, PeerId peer, SnapshotMeta snapshot, long offset) {}
 
   record Chunk(Bytes content) {}
 
-  /** The copy of a snapshot's content. Closing it deletes the file. */
+  /**
+   * A local copy of a snapshot's content in a temporary file. Closing the copy deletes the file.
+   */
   record Copy(BackupManifest.MachineGroup group, FileChannel file) implements AutoCloseable {
     private void append(Bytes chunk) {
       try {
@@ -79,7 +87,7 @@ public final class MachineSnapshots {
       }
     }
 
-    /** The bytes from an offset on; empty at the end. */
+    /** Returns the chunk that starts at byte {@code offset}, or no bytes at the end of the file. */
     Bytes read(long offset) {
       var buffer = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, group.bytes() - offset));
       try {
@@ -99,15 +107,15 @@ public final class MachineSnapshots {
       try {
         file.close();
       } catch (IOException ignored) {
-        // The file is not needed any more.
+        // Ignore the failure, because the temporary file is no longer needed.
       }
     }
   }
 
   /**
-   * Begins to answer the other nodes.
+   * Creates the service, and starts answering snapshot requests from other nodes.
    *
-   * @param temporaryFiles the directory for the copies
+   * @param temporaryFiles the directory in which the local copies of snapshots are created
    */
   public MachineSnapshots(ActorSystem<?> system, Placement placement, String temporaryFiles) {
     this.system = system;
@@ -146,18 +154,27 @@ public final class MachineSnapshots {
         local.read(read.group(), read.peer(), read.snapshot().id(), read.offset(), CHUNK_BYTES));
   }
 
-  /** The groups that have data, as far as this node knows. */
+  /**
+   * Returns the names of the machine groups that are serving, and therefore have data, according to
+   * this node's copy of the placement table. That copy may be out of date.
+   */
   public List<String> groups() {
     return placement.machines().serving();
   }
 
   /**
-   * How far the log of a group reaches.
+   * The end of a machine group's log. The archive uses this information to avoid copying the
+   * snapshot of a group that has not changed.
    *
-   * @param lastChanged no later entry changes what a restore takes from a snapshot
+   * @param lastChanged an index after which no entry changes the state that a restore reads from a
+   *     snapshot
+   * @param lastIndex the index of the last entry in the leader's log
    */
   public record LogEnd(LogIndex lastChanged, LogIndex lastIndex) {
-    /** An entry that the leader has not applied yet may be a command. */
+    /**
+     * Derives the end of the log from the leader's status. If the leader has not applied all of its
+     * entries yet, the last entry counts as a change, because an unapplied entry may be a command.
+     */
     static LogEnd of(RaftStatus leader, boolean countsElapsedTime) {
       var last = leader.lastIndex();
       if (countsElapsedTime && leader.pendingTimers() > 0) {
@@ -168,17 +185,22 @@ public final class MachineSnapshots {
           : new LogEnd(last, last);
     }
 
-    /** Whether the snapshot that ends at this index restores the same state as a new one would. */
+    /**
+     * Returns true if the existing snapshot whose last index is {@code snapshot} restores the same
+     * state as a new snapshot would.
+     */
     public boolean isCoveredBy(LogIndex snapshot) {
       return snapshot.isAtLeast(lastChanged) && lastIndex.isAtLeast(snapshot);
     }
   }
 
   /**
-   * The end of the log of each of the {@link #groups}; empty for one without a leader.
+   * Returns the end of the log of each of the {@link #groups}, keyed by group name. The value is
+   * empty for a group that has no confirmed leader.
    *
-   * @param countsElapsedTime whether each entry counts as a change while a timer is pending,
-   *     because it shortens the rest of the timer's delay
+   * @param countsElapsedTime true if every log entry counts as a change while the state machine has
+   *     a pending timer. Entries record the elapsed time, so each entry shortens the remaining
+   *     delay of the timer
    */
   public CompletableFuture<SortedMap<String, Optional<LogEnd>>> logEnds(boolean countsElapsedTime) {
     var requests = new TreeMap<String, CompletableFuture<Optional<LogEnd>>>();
@@ -199,16 +221,21 @@ public final class MachineSnapshots {
             });
   }
 
-  /** Like {@link #groups}, but asks the placement group if it has a quorum. */
+  /**
+   * Returns the same list as {@link #groups}, but reads it from the placement group (the Raft group
+   * that replicates the placement table) if that group has a quorum.
+   */
   public CompletableFuture<List<String>> groupsNow() {
     return placement.machines().servingNow().toCompletableFuture();
   }
 
   /**
-   * Copies a snapshot of each of these groups, with all commands that were committed before this
-   * call. It takes one group after the other. The result never fails.
+   * Copies a snapshot of each of the given groups, one group at a time. Each snapshot includes all
+   * commands that were committed before this call. The returned future does not fail; a group that
+   * cannot be copied is reported as missing in the result.
    *
-   * @param patience for how long a failed step is repeated, before its group counts as missing
+   * @param patience how long a failed attempt to copy a group is retried before the group counts as
+   *     missing
    */
   public CompletableFuture<MachineCopies> copy(
       List<String> groups, Duration patience, BooleanSupplier isCancelled) {
@@ -252,7 +279,8 @@ public final class MachineSnapshots {
             leader -> {
               var node = placement.nodeOf(leader.id());
               var take = new Take(group, leader.lastIndex());
-              // A busy leader needs a moment to apply the entries that it had appended.
+              // Retry briefly, because a busy leader needs a moment to apply the entries that it
+              // has already appended.
               return patiently(
                       () -> takes.call(node, take, TAKE_TIMEOUT),
                       Duration.ofSeconds(1),
@@ -298,7 +326,8 @@ public final class MachineSnapshots {
   }
 
   /**
-   * Only its owner can read the file. On Unix, it has no name, so a crash leaves nothing behind.
+   * Creates a temporary file that only its owner can read. On Unix, the file is unlinked as soon as
+   * it is opened, so a crash does not leave the copy behind.
    */
   private FileChannel temporaryFile() {
     try {

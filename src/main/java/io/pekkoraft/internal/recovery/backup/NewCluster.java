@@ -21,16 +21,29 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * All that the data directories of a restored cluster must agree on: which groups exist, where
- * their peers are, and the random ids that tell them from any other cluster. It is drawn once. If
- * each node restores its own directory, the nodes share it as JSON.
+ * Describes the cluster that a restore or the promotion of a standby creates: which Raft groups
+ * exist, which data directories hold their peers, and the random ids that distinguish these groups
+ * from those of any other cluster.
  *
- * @param id of the placement table. A node with another one does not run beside these nodes
- * @param time from which plain groups and machine groups take their first terms and indexes
- * @param directories in the order of their numbers in the placement table
- * @param groups by their names, including the placement group
- * @param hasFinalSnapshots whether the machine groups begin with every command of the former
- *     cluster
+ * <p>All restored data directories must agree on this information, or their peers would not
+ * recognize each other as members of the same groups. It is therefore generated only once, by
+ * {@link #draw}, and is shared as JSON if each node restores its own directory. {@link
+ * RestoredPeers} writes it to a data directory.
+ *
+ * <p>There are four kinds of groups. The placement group replicates the placement table, which
+ * assigns replicas to data directories. Event groups store the event store's entities. Machine
+ * groups run an application's state machine on nodes that the library chooses. Plain groups are
+ * groups whose peers the application spawns itself.
+ *
+ * @param id the id of the placement table. A node whose table has a different id cannot run in the
+ *     same cluster as the restored nodes
+ * @param time the time from which the first terms and log indexes of plain groups and machine
+ *     groups are derived
+ * @param format the format version of the restored data
+ * @param directories the data directories, ordered by their numbers in the placement table
+ * @param groups all groups including the placement group, keyed by name
+ * @param hasFinalSnapshots true if the snapshots from which the machine groups start include every
+ *     command of the former cluster
  */
 public record NewCluster(
     String id,
@@ -43,19 +56,29 @@ public record NewCluster(
 
   private static final int DEFAULT_CAPACITY = 100;
 
-  /** The first format whose standby nodes all know {@link #hasFinalSnapshots}. */
+  /**
+   * The first format version for which every standby node is known to understand {@link
+   * #hasFinalSnapshots}.
+   */
   private static final int FORMAT_WITH_FINAL_SNAPSHOTS = 9;
 
   /**
-   * The choices of the operator, completed by the {@link RestorePlan}.
+   * The layout of the new cluster: the operator's choices, completed with defaults by {@link
+   * RestorePlan}.
    *
-   * @param groups the number of event groups; 0 without an event store
-   * @param peers of each plain group, in the order of the directories
+   * @param groups the number of event groups, or 0 if the cluster has no event store
+   * @param replicas the number of replicas of each group that the library places
+   * @param isCluster true if the restored nodes run on Pekko Cluster
+   * @param peers the peer ids of each plain group, keyed by group name. Each list is in the order
+   *     of the data directories
    */
   public record Shape(
       int groups, int replicas, boolean isCluster, Map<String, List<PeerId>> peers) {
 
-    /** The numbers of the event groups that one of these directories gets. */
+    /**
+     * Returns the numbers of the event groups that get a replica in {@code directory} when the
+     * groups are spread over the directories in {@code all}.
+     */
     public SortedSet<Integer> groupsOn(Directory directory, List<Directory> all) {
       var numbers = new TreeSet<Integer>();
       for (var number = 0; number < groups; number++) {
@@ -75,7 +98,10 @@ public record NewCluster(
     }
   }
 
-  /** A data directory. Its node replaces the name and the zone by its own when it starts. */
+  /**
+   * A data directory of the new cluster. The node name and the zone are provisional: when a node
+   * starts on the directory, it replaces them with its own name and zone.
+   */
   public record Directory(String id, String node, String zone) {
 
     private DataDir toDataDir() {
@@ -109,7 +135,9 @@ public record NewCluster(
   }
 
   /**
-   * @param directory the id of its data directory
+   * A founding member of a group in the new cluster.
+   *
+   * @param directory the id of the data directory that stores the peer
    */
   record Peer(PeerId id, long incarnation, String directory) {
 
@@ -119,11 +147,13 @@ public record NewCluster(
   }
 
   /**
-   * Places the groups, and draws new ids.
+   * Assigns the groups to data directories, and generates new random ids for the cluster, its
+   * groups and their peers.
    *
-   * @param all the directories over which the event groups were spread
-   * @param founders those of them that take part. Each event group must be on one of them. The
-   *     running cluster adds the replicas that it lacks
+   * @param all the directories over which the event groups were spread when their data was loaded
+   * @param founders the directories in {@code all} that take part in bootstrapping the cluster.
+   *     Each event group must have a replica in at least one of these directories. The running
+   *     cluster later adds the missing replicas
    */
   public static NewCluster draw(
       Shape shape,
@@ -165,18 +195,24 @@ public record NewCluster(
   }
 
   /**
-   * Returns this cluster as the result of a planned promotion that has lost nothing. Its locks then
-   * need not wait for unknown holders.
+   * Returns a copy of this description that is marked as the result of a planned promotion without
+   * data loss. The locks in the cluster's machine groups then do not have to wait for holders that
+   * the snapshots might not include.
    *
-   * <p>An archive of release 0.3.0 is excluded. Some nodes of its standby may still run that
-   * release and ignore the flag, and the replicas of a group would begin with different states.
+   * <p>The flag is not set if the data has the format of release 0.3.0. Some nodes of such a
+   * standby may still run that release and would ignore the flag, so the replicas of a group would
+   * start with different states.
    */
   public NewCluster withFinalSnapshots() {
     var isKnownToAllNodes = format >= FORMAT_WITH_FINAL_SNAPSHOTS;
     return new NewCluster(id, time, format, shape, directories, groups, isKnownToAllNodes);
   }
 
-  /** A plain group never has a final snapshot, because closing a cluster does not stop it. */
+  /**
+   * Returns true if the snapshot of {@code group} includes every command of the former group. This
+   * is never true for a plain group, because closing a cluster for writes does not stop its plain
+   * groups.
+   */
   boolean hasFinalSnapshotOf(Group group) {
     return hasFinalSnapshots && group.kind() == Kind.MACHINE;
   }
@@ -206,7 +242,10 @@ public record NewCluster(
     return table.isMachineGroup(group) ? Kind.MACHINE : Kind.EVENTS;
   }
 
-  /** A single directory has all peers. */
+  /**
+   * Assigns the peers of a plain group to the directories in order, and omits the peers whose
+   * directory is not in {@code founders}. If there is only one directory, it holds all peers.
+   */
   private static List<Peer> plainPeers(
       List<PeerId> ids, List<Directory> all, List<Directory> founders) {
     var peers = new ArrayList<Peer>();
@@ -223,7 +262,10 @@ public record NewCluster(
     return directories.stream().anyMatch(it -> it.id().equals(directory));
   }
 
-  /** The numbers of the event groups that have a replica in a directory. */
+  /**
+   * Returns the numbers of the event groups that have a replica in the data directory with the
+   * given id.
+   */
   public SortedSet<Integer> eventGroupsIn(String directory) {
     var numbers = new TreeSet<Integer>();
     for (var number = 0; number < shape.groups(); number++) {
@@ -238,7 +280,10 @@ public record NewCluster(
     return groups.get(PlacementTable.groupName(number));
   }
 
-  /** The first placement table. Only for a cluster that has more than plain groups. */
+  /**
+   * Returns the initial placement table of the new cluster. This method must not be called for a
+   * cluster that has only plain groups.
+   */
   PlacementTable table() {
     var table =
         shape.isCluster() ? tableWithDirectories() : LocalPlacement.firstTable(shape.groups());

@@ -10,22 +10,29 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The target of a backup or a restore. It must be new or empty, so that no data is overwritten, and
- * {@link #undo} returns it to that state after a failure.
+ * The directory into which a backup or a restore writes. The directory must be new or empty, so
+ * that no data is overwritten. This class remembers which directories did not exist beforehand, so
+ * that {@link #undo} can restore the original state after a failure.
  */
 public final class NewDirectory {
-  /** The only entry in the root of a new Linux file system. */
+  /**
+   * The only entry in the root directory of a new Linux file system. A directory that contains only
+   * this entry counts as empty.
+   */
   private static final String LOST_AND_FOUND = "lost+found";
 
   private final Path path;
 
-  /** The directory and its parents, as far as they do not exist; the innermost first. */
+  /**
+   * The target directory and its ancestors that did not exist when this object was created,
+   * innermost first.
+   */
   private final List<Path> missing;
 
   /**
-   * Changes nothing yet.
+   * Checks that the directory is empty or does not exist. Does not create or change anything.
    *
-   * @throws BackupException if the path is a file, or a directory with content
+   * @throws BackupException if the path is a file or a non-empty directory, or cannot be read
    */
   NewDirectory(Path directory) {
     this(directory.toAbsolutePath().normalize(), missingOf(directory));
@@ -46,7 +53,10 @@ public final class NewDirectory {
     this.missing = missing;
   }
 
-  /** For a directory whose content the caller has checked. Changes nothing yet. */
+  /**
+   * Returns an instance for a directory whose content the caller has already checked. Does not
+   * create or change anything.
+   */
   public static NewDirectory unchecked(Path directory) {
     return new NewDirectory(directory.toAbsolutePath().normalize(), missingOf(directory));
   }
@@ -68,9 +78,11 @@ public final class NewDirectory {
   }
 
   /**
-   * Deletes what the caller has written, and the directories that were created for it.
+   * Deletes the files and directories that the caller has written, and then the directories that
+   * did not exist originally.
    *
-   * @param failure gets an error of the deletion as a suppressed exception
+   * @param failure the failure that caused the cleanup. If a deletion fails, that error is added to
+   *     {@code failure} as a suppressed exception
    */
   public void undo(Collection<Path> written, Throwable failure) {
     try {

@@ -8,13 +8,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** A value that a node keeps as JSON in its data directory. The methods block. */
+/**
+ * A small checksummed file in a node's data directory that stores one value as JSON, such as the
+ * description of the last backup. The methods that access the file block.
+ */
 public record NodeFile<T>(ChecksummedFile file, Class<T> type) {
   public static <T> NodeFile<T> in(String dataDirectory, String name, Class<T> type) {
     return new NodeFile<>(new ChecksummedFile(Path.of(dataDirectory, name)), type);
   }
 
-  /** Empty if the file does not exist. */
+  /** Returns the stored value, or empty if the file does not exist. */
   public Optional<T> read() throws IOException {
     try {
       return file.read().map(text -> RecordJson.read(text.getBytes(UTF_8), type));
@@ -27,7 +30,10 @@ public record NodeFile<T>(ChecksummedFile file, Class<T> type) {
     file.write(RecordJson.tree(value).toString());
   }
 
-  /** The data directory, without symbolic links. */
+  /**
+   * Returns the absolute path of the directory that contains the file, with symbolic links
+   * resolved.
+   */
   public String realDirectory() throws IOException {
     return file.path().toAbsolutePath().getParent().toRealPath().toString();
   }

@@ -11,7 +11,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
-/** Collects the files of a backup from their different sources, in the order of its manifest. */
+/**
+ * Presents the files of a backup, which come from different sources such as event groups and
+ * snapshots, as one {@link BackupFiles}. The files are listed in the order in which they were
+ * added, so callers add them in the order of the backup's manifest. The content of a data file is
+ * read only when its chunks are requested.
+ */
 final class PendingFiles implements BackupFiles {
 
   private final Map<String, Supplier<CompletableFuture<Bytes>>> chunks = new LinkedHashMap<>();
@@ -22,7 +27,10 @@ final class PendingFiles implements BackupFiles {
   }
 
   /**
-   * @param read returns the bytes from an offset on; none at the end
+   * Adds a file whose content can be read synchronously on this node.
+   *
+   * @param read returns the chunk that starts at the given byte offset, or no bytes at the end of
+   *     the file
    */
   void addLocal(String file, LongFunction<Bytes> read) {
     var offset = new AtomicLong();

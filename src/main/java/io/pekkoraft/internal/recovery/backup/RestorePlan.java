@@ -11,7 +11,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Completes a {@link RestoreTarget} with the defaults of a backup, and checks that they fit. */
+/**
+ * Determines the layout of a restored cluster. The operator's {@link RestoreTarget} may leave
+ * options such as the number of event groups or replicas unset. This class fills in those options
+ * from the backup, and rejects combinations that cannot work, such as more replicas than data
+ * directories.
+ */
 public final class RestorePlan {
 
   private static final int REPLICAS_OF_FIRST_CLUSTER = 3;
@@ -19,8 +24,11 @@ public final class RestorePlan {
   private RestorePlan() {}
 
   /**
-   * @param nodes how many data directories the cluster gets
-   * @throws BackupException if the target does not suit the backup
+   * Returns the layout of the cluster that results from restoring {@code backup} with the options
+   * in {@code target}.
+   *
+   * @param nodes the number of data directories of the new cluster
+   * @throws BackupException if the options are invalid or do not suit the backup
    */
   public static NewCluster.Shape shapeOf(BackupDirectory backup, RestoreTarget target, int nodes) {
     var manifest = backup.manifest();
@@ -63,9 +71,10 @@ public final class RestorePlan {
   }
 
   /**
-   * The zone of each directory of a target; an empty text if it has none.
+   * Returns the zone of each directory of the target. If the target specifies no zones, each zone
+   * is the empty string.
    *
-   * @throws BackupException if the target has zones, but not one for each directory
+   * @throws BackupException if the target specifies zones, but not exactly one for each directory
    */
   public static List<String> zonesOf(RestoreTarget target) {
     var nodes = target.directories().size();
@@ -93,7 +102,11 @@ public final class RestorePlan {
     return peers;
   }
 
-  /** Rejects a restore that has not changed anything yet, unless a condition holds. */
+  /**
+   * Rejects a restore with a {@link BackupException} if {@code condition} is false. The message
+   * states that nothing was changed, so call this method only before the restore has changed
+   * anything.
+   */
   public static void require(boolean condition, String problem) {
     if (!condition) {
       throw new BackupException(BackupException.Reason.REFUSED, problem + " Nothing was changed.");

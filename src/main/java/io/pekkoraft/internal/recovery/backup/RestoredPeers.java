@@ -20,8 +20,13 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Writes all that a restored data directory has besides the databases of the event groups: its id,
- * the placement table, and for each peer a log that begins with a snapshot.
+ * Writes the Raft state of a restored data directory: the directory's id, the placement table
+ * (which assigns replicas to data directories), and for each peer a log that starts with a
+ * snapshot. A restore creates new Raft groups instead of continuing the old logs, so each peer is
+ * written as a founding member of its group in the {@link NewCluster}.
+ *
+ * <p>The RocksDB databases of the event groups are not written here; {@link StagedGroups} restores
+ * them.
  */
 public final class RestoredPeers {
   private static final LogPosition FIRST_ENTRY = new LogPosition(Term.of(1), LogIndex.of(1));
@@ -29,11 +34,14 @@ public final class RestoredPeers {
   private RestoredPeers() {}
 
   /**
-   * Blocks for seconds, because it starts an actor system.
+   * Writes the directory id, the placement table and the peers of one data directory. This method
+   * can block for several seconds, because it starts an actor system.
    *
-   * @param id of the directory. One that the cluster does not have gets no peers
-   * @param snapshots of the plain groups and machine groups, by their names
-   * @param storage opens the journal in a directory
+   * @param id the id of the data directory. If {@code cluster} has no directory with this id, no
+   *     peers are written
+   * @param snapshots the snapshots from which the plain groups and machine groups start, keyed by
+   *     group name
+   * @param storage opens the Raft journal and snapshot storage in a directory
    */
   public static void write(
       NewCluster cluster,

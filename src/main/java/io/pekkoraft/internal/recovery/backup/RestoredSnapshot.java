@@ -10,15 +10,20 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The snapshot with which a restored plain group or machine group begins. It has the saved state,
- * timers and version, but no sessions, and its position is a {@link NewStart}.
+ * The snapshot from which a restored group that runs an application's state machine (a plain group
+ * or a machine group) starts. The snapshot contains the saved state, timers and state machine
+ * version, but no client sessions. Its term and index are chosen by {@link NewStart}, so that
+ * fencing tokens of the former group are not issued again.
  *
- * @param file of the backup, with the content of the saved snapshot
- * @param highestSaved the higher of its term and index
+ * @param file the name of the file in {@code backup} that contains the saved snapshot
+ * @param highestSaved the term or the index of the saved snapshot, whichever is higher
  */
 public record RestoredSnapshot(BackupDirectory backup, String file, long highestSaved) {
 
-  /** Reads the file once, so that damage is reported as such, and not as an unreadable content. */
+  /**
+   * Reads the whole file once to verify its checksum, so that corruption is reported as a damaged
+   * backup rather than as a snapshot that cannot be parsed.
+   */
   public RestoredSnapshot {
     backup.readChunks(file, chunk -> {});
   }
@@ -32,9 +37,14 @@ public record RestoredSnapshot(BackupDirectory backup, String file, long highest
   }
 
   /**
-   * @param now must be equal for all founders of the group
-   * @param isFinal whether the snapshot has every command of the former group. The state machine
-   *     then sees no restore, because none of its grants is in doubt. The indexes still jump ahead
+   * Stores {@code peer} in {@code node} as a founding member of the new group, with a log that
+   * starts with this snapshot.
+   *
+   * @param now the time from which the first term and index are derived. It must be the same for
+   *     all founding members of the group
+   * @param isFinal true if the snapshot includes every command of the former group. The state
+   *     machine is then not notified of a restore, because nothing that it has granted, such as a
+   *     lock, can have been lost. The indexes still jump ahead
    */
   void addFounder(FounderStorage node, NewGroup founded, PeerId peer, Instant now, boolean isFinal)
       throws IOException {

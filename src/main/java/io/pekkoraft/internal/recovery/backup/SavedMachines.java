@@ -14,43 +14,61 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 
 /**
- * Chooses the snapshot from which a restore founds each machine group. It is offered backups, the
- * newest first. The first one says which groups existed. An older one only stands in for a group
- * that the newer ones lack, or have in a damaged file. For a group that has not changed, a backup
- * in the archive may refer to the snapshot in an earlier one. Not thread-safe.
+ * Chooses the snapshot from which a restore bootstraps each machine group (a Raft group that runs
+ * an application's state machine and that the library places on the cluster nodes).
+ *
+ * <p>The archive contains many backups with such snapshots, and a snapshot may be missing or
+ * corrupt in any of them. The caller offers the backups to this class, newest first, until every
+ * group has a snapshot. The first backup determines which groups existed. An older backup is used
+ * only for a group whose snapshot is missing or corrupt in the newer backups. For example, if group
+ * A had no leader when the newest backup was taken, A is restored from the previous backup, and the
+ * other groups from the newest.
+ *
+ * <p>If a group has not changed, a backup in the archive may refer to the snapshot in an earlier
+ * backup instead of containing a copy. This class follows such references. It is not thread-safe.
  */
 public final class SavedMachines {
   private final SortedMap<String, Saved> found = new TreeMap<>();
   private final SortedSet<String> missing = new TreeSet<>();
   private boolean knowsGroups;
 
-  /** The snapshots that were found to be damaged. Thousands of backups may refer to one of them. */
+  /**
+   * The snapshots that were found to be corrupt or missing. They are remembered to avoid checking
+   * them again, because thousands of backups may refer to the same snapshot.
+   */
   private final Set<Location> damaged = new HashSet<>();
 
   private record Location(String folder, String group) {}
 
   /**
-   * The snapshot of a group in a backup.
+   * The snapshot that was chosen for a group.
    *
-   * @param time the time of the newest offered backup at which the group still had this state
+   * @param backup the backup that contains the snapshot file
+   * @param time the time of the newest offered backup at which the group still had the state in
+   *     this snapshot
    */
   record Saved(BackupDirectory backup, BackupManifest.MachineGroup group, Instant time) {}
 
   /**
-   * Takes what is still needed from a backup that may be damaged. Blocks.
+   * Uses {@code backup} for the groups that have no snapshot yet. Each snapshot is verified first,
+   * and is skipped if it is corrupt. This method blocks.
    *
-   * @return whether each group has a snapshot now
+   * @return true if every group now has a snapshot
    */
   public boolean offerIfIntact(BackupDirectory backup) {
     return offer(backup, (holder, group) -> holder.isIntact(group.file()));
   }
 
-  /** Like {@link #offerIfIntact}, for the backup whose damage fails the restore anyway. */
+  /**
+   * Works like {@link #offerIfIntact}, but does not verify the snapshot files. Use this method for
+   * the backup from which the restore starts, because corruption in that backup fails the restore
+   * anyway.
+   */
   public boolean offerUnchecked(BackupDirectory backup) {
     return offer(backup, (holder, group) -> true);
   }
 
-  /** The groups of a single backup. */
+  /** Returns the snapshots of the machine groups in a single backup, without verifying them. */
   public static SavedMachines of(BackupDirectory backup) {
     var saved = new SavedMachines();
     saved.offerUnchecked(backup);
@@ -86,7 +104,11 @@ public final class SavedMachines {
     return missing.isEmpty();
   }
 
-  /** Returns empty if the backup that should have the snapshot is incomplete or damaged. */
+  /**
+   * Looks up the snapshot at {@code location}, which is either in the offered backup or in an
+   * earlier backup to which it refers. Returns empty if the backup that should contain the snapshot
+   * is incomplete or corrupt.
+   */
   private static Optional<Saved> find(BackupDirectory offered, Location location, Instant time) {
     try {
       var holder =
@@ -109,14 +131,16 @@ public final class SavedMachines {
     return found.values();
   }
 
-  /** The time of each group's snapshot, by its name. */
+  /**
+   * Returns the time as of which each chosen snapshot has its group's state, keyed by group name.
+   */
   public SortedMap<String, Instant> times() {
     var times = new TreeMap<String, Instant>();
     found.forEach((name, saved) -> times.put(name, saved.time()));
     return times;
   }
 
-  /** The groups that existed, but have no snapshot. */
+  /** Returns the names of the groups that existed but for which no snapshot has been found. */
   public List<String> missing() {
     return List.copyOf(missing);
   }

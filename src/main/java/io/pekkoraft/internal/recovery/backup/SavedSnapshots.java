@@ -14,11 +14,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Names the snapshot with which each machine group and each plain group of a new cluster begins.
- * All replicas of a group must begin with the same one, also if each node restores its own
- * directory. The methods block, and throw a {@link BackupException}.
+ * Identifies the saved snapshot from which each machine group and each plain group of a restored
+ * cluster starts. Both kinds of groups run an application's state machine: the library places the
+ * peers of a machine group, whereas the application spawns the peers of a plain group itself.
  *
- * @param missing the machine groups that existed, but have no snapshot
+ * <p>All replicas of a group must start from the same snapshot, even if each node restores its own
+ * directory. The choice is therefore recorded in this value, which the nodes share. The methods
+ * that access a store block, and throw a {@link BackupException} on failure.
+ *
+ * @param machines the location of each machine group's snapshot, keyed by group name
+ * @param plainGroups the location of each plain group's snapshot, keyed by group name
+ * @param missing the names of the machine groups that existed but have no snapshot
  */
 public record SavedSnapshots(
     SortedMap<String, Source> machines,
@@ -27,10 +33,18 @@ public record SavedSnapshots(
   public static final SavedSnapshots NONE =
       new SavedSnapshots(new TreeMap<>(), new TreeMap<>(), List.of());
 
-  /** By how much the clock of the backup may have been ahead of this machine's. */
+  /**
+   * The amount by which the clock that timestamped the backup may have been ahead of this machine's
+   * clock.
+   */
   static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
 
-  /** The backup that has a snapshot: its folder in the archive, and the time of the saved state. */
+  /**
+   * The location of a snapshot.
+   *
+   * @param folder the folder, within the archive, of the backup that contains the snapshot
+   * @param time the time of the saved state
+   */
   public record Source(String folder, Instant time) {
 
     private static Source of(BackupDirectory backup) {
@@ -39,7 +53,10 @@ public record SavedSnapshots(
   }
 
   /**
-   * @param backup has the plain groups
+   * Combines the snapshots that were chosen for the machine groups with the snapshots of the plain
+   * groups.
+   *
+   * @param backup the backup that contains the snapshots of the plain groups
    */
   public static SavedSnapshots of(SavedMachines saved, BackupDirectory backup) {
     var machines = new TreeMap<String, Source>();
@@ -68,7 +85,10 @@ public record SavedSnapshots(
   }
 
   /**
-   * Throws if the wall clock is certainly wrong, or the one of the backup was.
+   * Rejects the restore if {@code now} is before the time of the saved data, which means that
+   * either this machine's clock or the clock of the backup is wrong. Restored groups derive their
+   * first terms and indexes from the clock, so fencing tokens could otherwise repeat. The check
+   * always passes if there are no snapshots.
    *
    * @param restored the time of the restored data, which may be later than all snapshots
    */
@@ -86,7 +106,10 @@ public record SavedSnapshots(
             + " or set the clock ahead for the restore.");
   }
 
-  /** Copies the snapshots to the same folders of another store, as backups of nothing else. */
+  /**
+   * Copies the snapshots to folders with the same names in another store. Each folder becomes a
+   * valid backup that contains only the selected snapshots.
+   */
   public void copy(ObjectStore from, ObjectStore to) {
     groupsByFolder()
         .forEach((folder, groups) -> copy(new BackupDirectory(from, folder), groups, to));
@@ -104,7 +127,10 @@ public record SavedSnapshots(
     }
   }
 
-  /** Verifies the snapshots, and returns them by the names of their groups. */
+  /**
+   * Verifies the checksums of the snapshots in {@code store}, and returns the snapshots keyed by
+   * group name.
+   */
   public Map<String, RestoredSnapshot> open(ObjectStore store) {
     var opened = new TreeMap<String, RestoredSnapshot>();
     groupsByFolder()

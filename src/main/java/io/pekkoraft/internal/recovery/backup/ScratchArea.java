@@ -8,17 +8,23 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
- * A temporary directory in which a command restores event groups in order to read them. RocksDB
- * reads only local files, so even one entity of an archive needs a copy of its whole group.
+ * A temporary directory into which a command, such as an export, restores event groups (the Raft
+ * groups that store the event store's entities) in order to read them. RocksDB can read only local
+ * files, so reading even one entity from an archive requires a local copy of the entity's whole
+ * group.
  *
- * <p>The copy has data that the cluster may have erased since, so no serving node ever has such a
- * directory. The caller creates the directory, and deletes it afterwards.
+ * <p>The copy may contain data that the cluster has erased since the backup. For that reason, only
+ * the command-line tool uses such a directory, and a serving node never does. The caller creates
+ * the directory, and deletes it afterwards.
  *
- * @param requireRoom gets a number of bytes that are about to be written, and throws if the disk
- *     does not have that much free space
+ * @param requireRoom is called with the number of bytes that are about to be written, and throws if
+ *     the disk does not have that much free space
  */
 public record ScratchArea(StoreFiles files, Path directory, LongConsumer requireRoom) {
-  /** The places of the groups from {@code first} to {@code last}. Close the result in any case. */
+  /**
+   * Returns a {@link StagedGroups} that keeps the event groups numbered {@code first} to {@code
+   * last}, inclusive, in this directory. The caller must close the result, even after a failure.
+   */
   public StagedGroups groups(int first, int last) {
     var places = new TreeMap<Integer, List<Path>>();
     IntStream.rangeClosed(first, last).forEach(group -> places.put(group, List.of(directory)));

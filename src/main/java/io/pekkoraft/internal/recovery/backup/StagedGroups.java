@@ -27,28 +27,39 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * The databases of event groups while they are restored. They belong to no peer yet, so a standby
- * can fill them long before its promotion chooses the ids, and the drill can test a restore with
- * the same code. The database of group 2 is the subdirectory {@code events-2} of each of that
- * group's directories, where a later process finds it again.
+ * Holds the RocksDB databases of event groups (the Raft groups that store the event store's
+ * entities) while they are being restored from a backup.
  *
- * <p>A group without directories is ignored. The methods block. Not thread-safe.
+ * <p>A staged database does not belong to a Raft peer yet; {@link #adopt} turns it into a replica
+ * at the end. A standby can therefore fill the databases long before its promotion chooses the ids
+ * of the new groups. Commands that only read a backup, such as an export or the restore drill (a
+ * test restore), use the same code and never adopt the databases.
+ *
+ * <p>Each group has one directory for each replica that is restored. For example, the database of
+ * group 2 is the subdirectory {@code events-2} of each of that group's directories, where a later
+ * process can find it again. Changes to a group that has no directories are ignored.
+ *
+ * <p>The methods block. This class is not thread-safe.
  */
 public final class StagedGroups implements AutoCloseable {
 
-  /** Ends the name of a database until it is complete. */
+  /**
+   * The suffix of a database's directory name while the database is incomplete, because it is being
+   * filled or deleted.
+   */
   private static final String UNFINISHED = ".unfinished";
 
   private final StoreFiles files;
   private final Map<Integer, List<Path>> directories;
 
-  /** By their paths. */
+  /** The open databases, keyed by path. */
   private final Map<Path, NewStore> open = new TreeMap<>();
 
   /**
-   * Changes nothing yet.
+   * Creates the object without accessing any files.
    *
-   * @param directories one for each replica of a group, by the group's number
+   * @param directories for each group number, the directories that hold the group's databases, one
+   *     for each replica
    */
   public StagedGroups(StoreFiles files, Map<Integer, List<Path>> directories) {
     this.files = files;
@@ -56,8 +67,9 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Passes on the keys of one group of a backup, like {@link #readPages(int, Consumer)}. Meanwhile
-   * the group takes {@link BackupDirectory#bytesOfGroup} in {@code scratch}.
+   * Passes all keys of one group of a backup to {@code pages}, like {@link #readPages(int,
+   * Consumer)}. The group is temporarily restored into {@code scratch}, where it occupies {@link
+   * BackupDirectory#bytesOfGroup} bytes.
    */
   public static void readPages(
       BackupDirectory backup,
@@ -94,19 +106,22 @@ public final class StagedGroups implements AutoCloseable {
     return directories.containsKey(group);
   }
 
-  /** Whether each directory of a group has its database. */
+  /** Returns true if the group's database exists in each of the group's directories. */
   public boolean has(int group) {
     return databasesOf(group).stream().allMatch(this::exists);
   }
 
   /**
-   * Replaces a group by that of a backup, durably. It reads each file once for all replicas.
+   * Durably replaces the databases of a group with the group's data from a backup. Each checkpoint
+   * file of the backup is read only once for all replicas.
    *
-   * <p>RocksDB would open a table with a flipped bit, and a checksum is known only at the end of
-   * its file. So no database is opened, or gets its name, before all files are verified.
+   * <p>No database is opened or renamed to its final name until all checkpoint files have been
+   * verified. RocksDB would open a table file with a flipped bit without an error, and the checksum
+   * of a file is known only after the whole file has been read.
    *
-   * @param progress gets the size of each read, and may pause or throw
-   * @throws BackupException if the backup is damaged
+   * @param progress is called with the number of bytes after each read. It may block to slow the
+   *     restore down, or throw to cancel it
+   * @throws BackupException if the backup is corrupt
    */
   public void fill(BackupDirectory backup, int group, LongConsumer progress) {
     discard(group);
@@ -128,9 +143,10 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Like {@link #fill}, but takes the files out of the backup instead of copying them, so it needs
-   * no further space. It is for a backup that this process has just received and verified, on the
-   * same file system. The group must have one directory, and the result is not durable.
+   * Works like {@link #fill}, but moves the files out of the backup instead of copying them, so
+   * that no additional disk space is needed. Use this method only for a backup on the same file
+   * system that this process has just received and verified. The group must have exactly one
+   * directory, and the result is not durable.
    */
   public void moveFrom(BackupDirectory backup, int group) {
     var source = backup.root().orElseThrow().resolve(backup.folder());
@@ -144,8 +160,9 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Each copy has a thread that writes a chunk while the next one is read. A further thread syncs
-   * the previous file meanwhile.
+   * Copies the files of a group's RocksDB checkpoint from the backup into each directory in {@code
+   * copies}. Each directory has its own thread, which writes one chunk while the next chunk is
+   * being read. Meanwhile, another thread syncs the previous file.
    */
   private void copyCheckpoint(
       BackupDirectory backup, int group, List<Path> copies, LongConsumer progress) {
@@ -172,7 +189,12 @@ public final class StagedGroups implements AutoCloseable {
     writers.forEach((copy, writer) -> writer.start(() -> task.accept(copy.resolve(file))));
   }
 
-  /** Takes a checkpoint to the instant of the backup. Their running hash shows that both fit. */
+  /**
+   * Brings a copied checkpoint forward to the instant of the backup by applying the write batches
+   * that the backup stores after the checkpoint. The resulting position includes a running hash of
+   * the batches, so comparing it with the position in the manifest shows that the checkpoint and
+   * the batches belong together.
+   */
   private void applyBatches(BackupDirectory backup, int group, Path copy) {
     try (var store = new NewStore(files, copy)) {
       var end = backup.positions().get(group);
@@ -188,7 +210,7 @@ public final class StagedGroups implements AutoCloseable {
     }
   }
 
-  /** Replaces a group by an empty one. */
+  /** Replaces the databases of a group with empty databases. */
   public void create(int group) {
     discard(group);
     for (var database : databasesOf(group)) {
@@ -196,13 +218,14 @@ public final class StagedGroups implements AutoCloseable {
     }
   }
 
-  /** Deletes a group, also an unfinished one. */
+  /** Deletes the databases of a group, including incomplete databases. */
   public void discard(int group) {
     for (var database : databasesOf(group)) {
       close(database);
       files.delete(unfinished(database));
       if (exists(database)) {
-        // An interrupted deletion must not leave a part of the files under the name.
+        // Rename the database first, so that an interrupted deletion cannot leave a partial
+        // database under its final name.
         files.rename(database, unfinished(database));
         files.sync(database.getParent());
         files.delete(unfinished(database));
@@ -211,9 +234,10 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * The databases of a group, in the order of its directories.
+   * Returns the databases of a group in the order of the group's directories, and opens them if
+   * necessary.
    *
-   * @throws BackupException if one is missing
+   * @throws BackupException if a database is missing
    */
   public List<NewStore> replicasOf(int group) {
     return databasesOf(group).stream().map(this::store).toList();
@@ -228,7 +252,10 @@ public final class StagedGroups implements AutoCloseable {
     return open.computeIfAbsent(database, path -> new NewStore(files, path));
   }
 
-  /** Changes all replicas of a group. */
+  /**
+   * Applies the changes to every database of a group. The changes are durable after the next {@link
+   * #flush}.
+   */
   public void write(int group, Mutations changes) {
     replicasOf(group).forEach(store -> store.write(changes));
   }
@@ -238,7 +265,10 @@ public final class StagedGroups implements AutoCloseable {
     open.values().forEach(NewStore::flush);
   }
 
-  /** Passes on all keys of a group, as pages of puts in ascending order. */
+  /**
+   * Passes all keys of a group with their values to {@code pages}, in ascending key order. Each
+   * page consists of put operations.
+   */
   public void readPages(int group, Consumer<Mutations> pages) {
     var store = replicasOf(group).get(0);
     var page = store.page(Bytes.EMPTY, PinnedHandle.PAGE_BYTES);
@@ -248,7 +278,8 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Reads all groups together. The reader gets a handle for each, in the order of their numbers.
+   * Calls {@code reader} with one read handle for each group, in the order of the group numbers,
+   * and returns the reader's result.
    */
   public <T> T readAll(Function<List<ReadHandle>, T> reader) {
     return readAll(directories.keySet().iterator(), new ArrayList<>(), reader);
@@ -268,14 +299,16 @@ public final class StagedGroups implements AutoCloseable {
             });
   }
 
-  /** The databases of a group that {@link #adopt} has not moved yet. */
+  /** Returns the databases of a group that {@link #adopt} has not moved yet. */
   List<NewStore> notAdopted(int group) {
     return databasesOf(group).stream().filter(this::exists).map(this::store).toList();
   }
 
   /**
-   * The highest offset that the former cluster can have assigned by now, also after the backup, as
-   * far as these groups tell. The clock alone is no such bound, because offsets may be ahead of it.
+   * Returns an upper bound for the event store offsets that the former cluster can have assigned by
+   * {@code nowMicros}, including offsets assigned after the backup, as far as the data of these
+   * groups shows. Offsets are derived from the clock, but the current time alone is not such a
+   * bound, because a group's offsets may run ahead of the clock.
    */
   public long offsetBound(long nowMicros) {
     return directories.keySet().stream()
@@ -291,8 +324,9 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Makes a group assign only offsets above {@code atLeast}, and above its own {@link
-   * #offsetBound}. Otherwise a projection that resumes from an old offset would skip new events.
+   * Ensures that a restored group assigns only offsets above both {@code atLeast} and the group's
+   * own {@link #offsetBound}. Otherwise, a projection that resumes from an offset of the former
+   * cluster would skip new events.
    */
   public void raiseCeiling(int group, long atLeast, long nowMicros) {
     for (var store : notAdopted(group)) {
@@ -302,10 +336,12 @@ public final class StagedGroups implements AutoCloseable {
   }
 
   /**
-   * Makes a database the replica of a peer in a new group, by a rename. Does nothing if an earlier
-   * call has done so.
+   * Turns a staged database into the replica of {@code peer} in the new group {@code id}, and moves
+   * it into {@code dataDirectory} by renaming it. Does nothing if an earlier call has already moved
+   * the database.
    *
-   * @param directory one of the group's
+   * @param directory the directory that contains the database. It must be one of the group's
+   *     directories
    */
   public void adopt(int group, Path directory, Path dataDirectory, PeerId peer, GroupId id) {
     var name = Placement.groupName(group);
@@ -323,7 +359,7 @@ public final class StagedGroups implements AutoCloseable {
     }
   }
 
-  /** Writes since the last {@link #flush} may be lost. */
+  /** Closes all open databases. Writes since the last {@link #flush} may be lost. */
   @Override
   public void close() {
     new ArrayList<>(open.keySet()).forEach(this::close);

@@ -1,11 +1,13 @@
 /**
- * Full backups of a running cluster, and their restore as a new cluster. The archive uses both for
- * its base backups. docs/internals/decisions/recovery.md has the reasons for the design.
+ * Takes full backups of a running cluster, and restores them as a new cluster. The archive (the
+ * continuous backup) uses this package to take and restore its base backups. The design is
+ * explained in docs/internals/decisions/recovery.md.
  *
- * <p>Read {@code BackupDirectory} first, for what is stored. To make a backup, {@code
- * ConsistentCut} fixes one instant of all groups, {@code BackupSource} reads their checkpoints,
- * {@code BackupStream} sends them, and {@code BackupWriter} stores them. {@code StagedGroups} turns
- * the files into databases again, and {@code RestoredPeers} writes the rest of a data directory.
- * The package {@code standby} runs these steps for every restore.
+ * <p>Start with {@code BackupDirectory}, which describes what is stored. When a backup is taken,
+ * {@code ConsistentCut} determines the state of all event groups at one instant, {@code
+ * BackupSource} reads the groups' database checkpoints, {@code BackupStream} sends the files, and
+ * {@code BackupWriter} stores them. During a restore, {@code StagedGroups} turns the files back
+ * into databases, and {@code RestoredPeers} writes the rest of a data directory. The package {@code
+ * standby} runs these restore steps for every restore, not only for a standby cluster.
  */
 package io.pekkoraft.internal.recovery.backup;

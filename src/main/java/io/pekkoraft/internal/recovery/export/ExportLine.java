@@ -21,9 +21,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One line of an export. The names are a public format, and docs/journal/export-format.md gives
- * their meanings. Ids and tags are those that the application uses, without their namespace.
- * Offsets are strings, because jq would round such numbers; 0 stands for none.
+ * One line of an export, which is the JSON Lines file that {@code ctl export} writes from the event
+ * store and that {@code migrate from-export} reads. The nested records are bound to JSON, so their
+ * component names are part of a public format. docs/journal/export-format.md defines each field.
+ *
+ * <p>Persistence ids and tags appear as the application uses them, without the prefix of their
+ * namespace (tenant). An offset is the position of a write in the order of all writes to the store,
+ * and 0 means that there is no offset. Offsets are written as strings, because tools such as jq
+ * would round numbers of that size.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
@@ -44,11 +49,15 @@ public sealed interface ExportLine {
   int FORMAT = 1;
 
   /**
-   * @param offset of the last write in the export
-   * @param next no later write gets an offset up to this one, so the next export may begin after
-   *     it. Only an incremental export leaves out the events above it
-   * @param partial empty for a full export
-   * @param gaps empty for a partial export
+   * The first line of an export.
+   *
+   * @param offset the offset of the last write in the export
+   * @param next the offset after which the next incremental export can continue, because no later
+   *     write is assigned an offset up to this value. An incremental export omits the events above
+   *     this offset, whereas other exports include them
+   * @param partial the filters of a partial export, or empty for a full export
+   * @param gaps the offset ranges from which no query may resume. The list is empty for a partial
+   *     export
    */
   record Header(
       int format,
@@ -59,21 +68,31 @@ public sealed interface ExportLine {
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Gap> gaps)
       implements ExportLine {}
 
-  /** Offsets that these slices have never had, unless in a history that was discarded. */
+  /**
+   * A range of offsets, above {@code after} and up to {@code to}, that the slices {@code minSlice}
+   * to {@code maxSlice} have never used, except in a history that was discarded, for example by a
+   * restore. No query may resume from such an offset.
+   */
   record Gap(
       @JsonFormat(shape = STRING) long after,
       @JsonFormat(shape = STRING) long to,
       int minSlice,
       int maxSlice) {}
 
-  /** What an export is limited to. */
+  /**
+   * The filters that limit an export. If all filters are empty, the export is a full export.
+   *
+   * @param prefix the prefix of the persistence ids to export
+   * @param after for an incremental export, the offset after which the export starts
+   */
   record Selection(
       Optional<String> namespace,
       Optional<String> prefix,
       Optional<String> tag,
       @JsonFormat(shape = STRING) Optional<Long> after) {
     /**
-     * As in all tools, a prefix or a tag is one of the default namespace unless another is named.
+     * Selects the default namespace if a prefix or a tag is given without a namespace, as the other
+     * tools do.
      */
     public Selection {
       if (namespace.isEmpty() && (prefix.isPresent() || tag.isPresent())) {
@@ -87,9 +106,13 @@ public sealed interface ExportLine {
   }
 
   /**
-   * See {@link io.pekkoraft.internal.store.schema.EntityHead}.
+   * The sequence numbers of one persistence id. They are taken from the entity's head record; see
+   * {@link io.pekkoraft.internal.store.schema.EntityHead}.
    *
-   * @param offset at which the query for persistence ids lists the id
+   * @param deletedTo the sequence number up to which the events are deleted
+   * @param erasedAt the sequence number that the last deletion of the whole entity consumed, or 0
+   * @param deleted true if the whole entity is deleted
+   * @param offset the offset at which the query for persistence ids lists this id
    */
   record Entity(
       String namespace,
@@ -103,7 +126,10 @@ public sealed interface ExportLine {
       implements ExportLine {}
 
   /**
-   * @param skipped the unused numbers directly before it, which tell a gap from a missing line
+   * One event of an entity.
+   *
+   * @param skipped the number of unused sequence numbers directly before this event. An import uses
+   *     this count to distinguish sequence numbers that were never used from a missing line
    */
   record Event(
       String namespace,
@@ -131,8 +157,11 @@ public sealed interface ExportLine {
       implements ExportLine {}
 
   /**
-   * @param tags at most one. It is a list, so that one edit retags both events and states
-   * @param deleted whether this is a tombstone, which has no payload
+   * The durable state of an entity.
+   *
+   * @param tags the tag of the state, if it has one. The field is a list, as for events, so that
+   *     the same edit of the file can change the tags of both events and states
+   * @param deleted true if this line is the tombstone of a deleted state, which has no payload
    */
   record State(
       String namespace,
@@ -147,10 +176,11 @@ public sealed interface ExportLine {
       implements ExportLine {}
 
   /**
-   * A payload. An export always has its bytes.
+   * A serialized payload.
    *
-   * @param json the payload in readable form, which {@code ctl export} adds while it writes the
-   *     line
+   * @param json the payload in readable form, which {@code ctl export} adds, where possible, while
+   *     it writes the line
+   * @param base64 the stored bytes. An export always includes them
    */
   record Value(
       @JsonProperty(required = true) int serializerId,
@@ -164,6 +194,10 @@ public sealed interface ExportLine {
   }
 
   /**
+   * A deletion marker, which records that events were deleted from a slice, so that a projection
+   * that had not reached {@code offset} can detect that it has missed events.
+   *
+   * @param topic the hash that identifies the tag or entity type of the deleted events
    * @param removedAt see {@link io.pekkoraft.internal.store.DeletionMark#removedAt}
    */
   record DeletionMark(
@@ -188,8 +222,11 @@ public sealed interface ExportLine {
       implements ExportLine {}
 
   /**
-   * @param shares empty unless the instance has taken over slices, or has handed some over
-   * @param retired whether an operator has given the instance up
+   * One instance of a projection, such as the instance for one tag or one range of slices.
+   *
+   * @param shares the slice ranges that the instance owns. Empty unless the instance has taken over
+   *     slices from another instance or has handed slices over
+   * @param retired true if an operator has retired the instance
    */
   record Instance(
       String key,
@@ -201,9 +238,13 @@ public sealed interface ExportLine {
   record Share(Feed source, @JsonFormat(shape = STRING) long after) {}
 
   /**
-   * @param backfilling whether some rows have the entries of other indexes. The position is not
-   *     exported, because it would be an encoded key of a row
-   * @param tables empty if the view has only an unnamed table whose keys are texts
+   * The metadata of a view, which is a read model that a projection stores in the event store.
+   *
+   * @param backfilling true if the existing rows are still being reindexed, so that some rows have
+   *     the entries of an earlier set of indexes. The position of the backfill is not exported,
+   *     because it is the encoded key of a row
+   * @param tables the tables of the view, or empty if the view has only an unnamed table with text
+   *     keys
    */
   record View(
       long rows,
@@ -214,28 +255,44 @@ public sealed interface ExportLine {
       @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<List<Table>> tables) {}
 
   /**
-   * @param name empty for the unnamed table
-   * @param keyType such as {@code text+number}
+   * One table of a view.
+   *
+   * @param name the name of the table, or the empty string for the unnamed table
+   * @param keyType the types of the parts of the key, such as {@code text+number}
+   * @param lacksEvents true if events were processed by a release of the application that did not
+   *     have this table
    */
   record Table(
       String name,
       String keyType,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lacksEvents) {
-    /** The tables of a view whose line names none. */
+    /**
+     * The tables of a view whose line does not list any tables: a single unnamed table with text
+     * keys.
+     */
     public static final List<Table> PLAIN = List.of(new Table("", "text", false));
   }
 
-  /** The newest release that has written a view. */
+  /**
+   * The newest release of the application that has written to a view.
+   *
+   * @param version the version that the application has declared for the view
+   * @param shape a hash of the fields of the view's rows
+   */
   record Release(int version, String shape) {}
 
   record Offset(String projection, String key, boolean partition, Optional<Value> payload)
       implements ExportLine {}
 
   /**
-   * @param origin an export has it if the view has indexes
-   * @param table empty for the unnamed table
-   * @param key a text, or the list of the parts of a compound key
-   * @param indexKeys only an export of 0.2.0 has them, in place of the origin
+   * One row of a view.
+   *
+   * @param table the name of the row's table, or empty for the unnamed table
+   * @param key the key of the row. In JSON, a simple key is a string, and a compound key is the
+   *     list of its parts
+   * @param origin the index keys of the row. An export includes them if the view has indexes
+   * @param indexKeys the index keys in an export of release 0.2.0, which has this field instead of
+   *     {@code origin}
    */
   record Row(
       String projection,
@@ -247,7 +304,7 @@ public sealed interface ExportLine {
       Optional<List<byte[]>> indexKeys)
       implements ExportLine {}
 
-  /** See {@link SkipRecord}. */
+  /** An event that a projection has skipped without processing it; see {@link SkipRecord}. */
   record Skipped(
       String projection,
       String key,
@@ -258,11 +315,16 @@ public sealed interface ExportLine {
       Optional<SkipRecord.Event> event)
       implements ExportLine {}
 
-  /** An offset of a lost history, from which no query may resume. */
+  /**
+   * An offset from a history that was discarded, for example by a restore. No query may resume from
+   * this offset.
+   */
   record RefusedOffset(@JsonFormat(shape = STRING) long offset) implements ExportLine {}
 
   /**
-   * @param count of the lines between the header and this one
+   * The last line of a complete export.
+   *
+   * @param count the number of lines between the header and this line
    */
   record End(long count) implements ExportLine {}
 }

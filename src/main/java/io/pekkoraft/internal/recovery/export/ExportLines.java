@@ -29,7 +29,13 @@ import java.util.function.DoubleConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Turns the content of the groups into the lines of one export. */
+/**
+ * Converts the content of the event groups (the Raft groups that store the event store's entities)
+ * into the lines of one export, on behalf of {@link Exporter}. The header comes first, followed by
+ * the selected entities with their events, snapshots and durable states. A full export continues
+ * with the projections, the deletion markers and the offsets from which no query may resume. The
+ * last line has the line count.
+ */
 final class ExportLines {
   private final Selection selection;
   private final long next;
@@ -38,7 +44,10 @@ final class ExportLines {
   private int lastSlice = -1;
 
   /**
-   * @param next see {@link ExportLine.Header}
+   * Creates the converter for one export.
+   *
+   * @param next the offset after which the next incremental export continues; see {@link
+   *     ExportLine.Header}
    */
   ExportLines(Selection selection, long next, Consumer<ExportLine> out) {
     this.selection = selection;
@@ -46,7 +55,10 @@ final class ExportLines {
     this.out = out;
   }
 
-  /** Each kind of line has a pass of its own, so that their order is the same in any layout. */
+  /**
+   * Writes all lines of the export. Each section of the export is written in a separate pass over
+   * the groups, so that the order of the lines does not depend on the number of event groups.
+   */
   void write(Instant time, Supplier<Stream<GroupContent>> groups, DoubleConsumer progress) {
     var last = groups.get().mapToLong(GroupContent::lastOffset).max().orElseThrow();
     var partial = Optional.of(selection).filter(Selection::isPartial);
@@ -76,7 +88,10 @@ final class ExportLines {
     out.accept(new ExportLine.End(count));
   }
 
-  /** The entities come in the order of their slices, so the slice tells how far the export is. */
+  /**
+   * Reports the progress of the export. Entities are exported in the order of their slices, so the
+   * slice of {@code id} indicates which fraction is done.
+   */
   private void reportSlice(String id, DoubleConsumer progress) {
     var slice = Slices.sliceOf(id);
     if (slice != lastSlice) {
@@ -85,7 +100,10 @@ final class ExportLines {
     }
   }
 
-  /** Joins the equal gaps of adjacent slices. */
+  /**
+   * Returns the offset ranges from which no query may resume. Equal ranges of adjacent slices are
+   * merged into one entry.
+   */
   private static List<ExportLine.Gap> gaps(Supplier<Stream<GroupContent>> groups, long end) {
     var gaps = new ArrayList<ExportLine.Gap>();
     var latest = new LinkedHashMap<OffsetRange, ExportLine.Gap>();
@@ -128,8 +146,9 @@ final class ExportLines {
   }
 
   /**
-   * An event beyond {@link #next} is left to the next increment, which would repeat it. A state is
-   * not, because one that keeps changing would never be exported.
+   * Returns true if an event belongs in the export. An incremental export omits events above {@link
+   * #next}, because the next incremental export would export them again. Durable states have no
+   * such limit, because a state that changes continuously would then never be exported.
    */
   private boolean isSelectedEvent(long offset, Collection<String> tags) {
     return isSelected(offset, tags) && (selection.after().isEmpty() || offset <= next);
@@ -139,7 +158,7 @@ final class ExportLines {
     return Optional.of(Instant.ofEpochMilli(millis));
   }
 
-  /** The lines of one persistence id. */
+  /** Writes the lines of one persistence id. */
   private final class OfId {
     private final String qualified;
     private final String namespace;

@@ -16,25 +16,35 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The offset from which the next incremental export continues. A node finds it before the export's
- * backup begins, so that backup has every write up to this offset.
+ * The offset from which the next incremental export continues. An export is written from a backup
+ * of the event store. A node determines this offset before that backup starts, so the backup
+ * contains every write up to this offset.
  *
- * <p>The last offset in the backup would not do. If the pause of the writers ends by its timer, a
- * group whose clock is behind may still write below that offset, and no export would have the
- * event.
+ * <p>The last offset in the backup cannot be used instead. A backup briefly pauses writes in all
+ * event groups (the Raft groups that store the entities), and that pause can time out. A group
+ * whose clock is behind may then still write an event below the backup's last offset, and neither
+ * this export nor the next would contain the event.
  *
- * @param next all groups have promised to write only above this offset
+ * @param next the offset. Every event group has promised to assign only higher offsets to future
+ *     writes
  */
 public record ExportOffset(long next) {
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
   /**
-   * @param after the offset from which this export continues; empty unless it is incremental
+   * The request with which {@code ctl export} asks a node for the offset.
+   *
+   * @param after the offset from which the current export continues, or empty if the export is not
+   *     incremental
    */
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
   public record Request(Optional<Long> after) {}
 
-  /** Fails with a {@link SequenceConflict} if the offset of the request is from another history. */
+  /**
+   * Finds the highest offset of all event groups, and waits until every group has promised to write
+   * only above that offset. The result fails with a {@link SequenceConflict} if the offset in the
+   * request belongs to another store, or to writes that a restore has discarded.
+   */
   public static CompletionStage<ExportOffset> find(EventClient client, Request request) {
     return request
         .after()

@@ -9,15 +9,23 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 
-/** Turns restored event groups into the {@link ExportLine}s of an export. The methods block. */
+/**
+ * Converts restored event groups (the Raft groups that store the event store's entities) into the
+ * {@link ExportLine}s of an export. The export reads a local copy of the groups' databases rather
+ * than the running cluster. The methods block.
+ */
 public final class Exporter {
   private Exporter() {}
 
   /**
-   * @param time the instant of the data
-   * @param next see {@link ExportOffset}
-   * @param groups all event groups, in the order of their numbers
-   * @param progress gets the share of the entities that is done, from 0 to 1, and may throw
+   * Passes each line of an export to {@code out}, from the header to the end line.
+   *
+   * @param time the instant as of which the groups contain the data
+   * @param next the offset from which the next incremental export continues; see {@link
+   *     ExportOffset}
+   * @param groups the read handles of all event groups, in the order of the group numbers
+   * @param progress is called with the fraction of the entities that has been exported, from 0 to
+   *     1. It may throw to cancel the export
    */
   public static void write(
       Selection selection,
@@ -31,9 +39,10 @@ public final class Exporter {
   }
 
   /**
-   * Decodes every entity and projection of one group, as a full export does, and discards them.
+   * Checks that the data of one group is readable, by decoding every entity and projection as a
+   * full export does and discarding the lines.
    *
-   * @throws RuntimeException if a record is malformed, or refers to one that is missing
+   * @throws RuntimeException if a record is malformed or refers to a missing record
    */
   public static void readAll(ReadHandle group, DoubleConsumer progress) {
     var all = new Selection(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());

@@ -12,7 +12,10 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Locale;
 
-/** Binds a {@link ExportLine} to JSON. An empty {@code Optional} is left out. */
+/**
+ * Configures the Jackson mapper that converts an {@link ExportLine} to and from JSON. A field whose
+ * value is an empty {@code Optional} is omitted.
+ */
 public final class LineJson {
   private LineJson() {}
 
@@ -23,7 +26,10 @@ public final class LineJson {
         .addModule(new SimpleModule().addSerializer(Instant.class, new Time()));
   }
 
-  /** Always has three decimals, so that times can be compared as text. */
+  /**
+   * Writes an instant with exactly three fractional digits, so that timestamps can be compared as
+   * text.
+   */
   private static final class Time extends ToStringSerializerBase {
     private static final DateTimeFormatter MILLIS =
         new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);

@@ -7,11 +7,12 @@ import io.pekkoraft.internal.store.RecordOutput;
 import java.util.List;
 
 /**
- * The id and the tags with which a line was exported. An import compares them with those that the
- * line has now. They are written in Base64, so that an edit which replaces a name wherever it
- * occurs leaves them as they are.
+ * The persistence id and the tags that a line had when it was exported. An operator may edit an
+ * export before importing it, and the import detects changed ids and tags by comparing the line
+ * with its origin. The origin is written in Base64, so that a search-and-replace of a name across
+ * the whole file does not change the origin too.
  *
- * @param persistenceId qualified by its namespace
+ * @param persistenceId the original persistence id, qualified by its namespace
  */
 public record LineOrigin(String persistenceId, List<String> tags) {
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)

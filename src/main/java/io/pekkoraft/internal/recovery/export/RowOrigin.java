@@ -11,11 +11,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The index keys with which a row was exported. Only the application can compute them, so without
- * them the indexes of an imported view answer no query until its projection has run. They repeat
- * fields of the row, and must not outlive an edit that removes personal data from it.
+ * The secondary index keys that a row of a view had when it was exported. Only the application can
+ * compute index keys. Without the exported keys, the indexes of an imported view cannot answer
+ * queries until the view's projection has run and filled them again.
  *
- * @param sha256 of the payload from which they were computed
+ * <p>Index keys repeat fields of the row, so they must not be imported after an edit that has, for
+ * example, removed personal data from the row. The keys are therefore used only if the hash of the
+ * payload is unchanged.
+ *
+ * @param sha256 the hash of the payload from which the index keys were computed
  */
 public record RowOrigin(String sha256, List<Bytes> indexKeys) {
 
@@ -23,7 +27,10 @@ public record RowOrigin(String sha256, List<Bytes> indexKeys) {
     return new RowOrigin(row.value().orElseThrow().sha256(), row.indexKeys());
   }
 
-  /** Empty if the payload was edited. */
+  /**
+   * Returns the exported index keys, or empty if {@code payload} differs from the payload that was
+   * exported.
+   */
   public Optional<List<Bytes>> indexKeysOf(Payload payload) {
     return Optional.of(indexKeys).filter(keys -> payload.sha256().equals(sha256));
   }

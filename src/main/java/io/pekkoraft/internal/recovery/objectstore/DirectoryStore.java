@@ -20,9 +20,17 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Keeps each object in a file. Several processes may share the directory. */
+/**
+ * An {@link ObjectStore} that keeps each object in a file below the directory {@code root}. An
+ * object is written under a temporary name and receives its final name only when it is complete and
+ * durable, so a reader never sees a partial object under that name. Several processes may share the
+ * directory.
+ */
 public record DirectoryStore(Path root) implements ObjectStore {
-  /** Small enough that a WAL on the same disk hardly waits for a sync. */
+  /**
+   * The number of bytes after which an upload syncs its file. The amount is small, so that these
+   * syncs hardly delay a write-ahead log on the same disk.
+   */
   private static final int SYNC_BYTES = 2 << 20;
 
   @Override
@@ -84,7 +92,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
     }
   }
 
-  /** A file that has a temporary name until it is complete. */
+  /** An upload to a file that has a temporary name until it is complete. */
   private final class UnfinishedFile implements Upload {
     private final String name;
     private final Publication publication;
@@ -134,7 +142,8 @@ public record DirectoryStore(Path root) implements ObjectStore {
       try (channel) {
         Files.deleteIfExists(path);
       } catch (IOException ignored) {
-        // No reader looks at the file. In an archive, it expires with its generation.
+        // Ignore the failure, because no reader uses the temporary file. In an archive, the file is
+        // deleted when its archive generation expires.
       }
     }
   }
@@ -169,15 +178,21 @@ public record DirectoryStore(Path root) implements ObjectStore {
     }
   }
 
-  /** Looks only at the directory itself. False if it can't be read. */
+  /**
+   * Returns true if the name of a file or folder directly in {@code root} matches the predicate.
+   * Subdirectories are not searched. Returns false if the directory cannot be read.
+   */
   public boolean hasEntry(Predicate<String> name) {
     return Stream.ofNullable(root.toFile().list()).flatMap(Stream::of).anyMatch(name);
   }
 
   /**
-   * The owner of an entry, if the files that this process creates here get another owner. Empty if
-   * the entry is missing, or this process can't write here. The method creates a file to find out,
-   * because a network file system may map the users.
+   * Returns the owner of the file or folder {@code name}, if that owner differs from the owner of
+   * the files that this process creates in the directory. Returns empty if the owners are the same,
+   * if the entry is missing, or if this process cannot write to the directory.
+   *
+   * <p>The method creates a temporary file for the comparison instead of using the name of the
+   * current user, because a network file system may map users to other users.
    */
   public Optional<String> ownerUnlessThisUser(String name) {
     try {
@@ -195,7 +210,10 @@ public record DirectoryStore(Path root) implements ObjectStore {
     }
   }
 
-  /** Whether one of the two directories contains the other. */
+  /**
+   * Returns true if {@code directory} and this store's directory are the same, or if either
+   * contains the other.
+   */
   public boolean overlaps(String directory) {
     var own = root.toAbsolutePath().normalize();
     var other = Path.of(directory).toAbsolutePath().normalize();
@@ -209,7 +227,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
         Files.deleteIfExists(root.resolve(path));
       }
     } catch (DirectoryNotEmptyException e) {
-      // Only empty folders are removed.
+      // Stop at the first folder that still has entries, because only empty folders are removed.
     } catch (IOException e) {
       throw failure(name, e);
     }

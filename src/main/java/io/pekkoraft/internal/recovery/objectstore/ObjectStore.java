@@ -13,17 +13,22 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 
 /**
- * Named objects, each of which is written as a whole. Names have {@code /} between their parts.
- * Thread-safe. The methods block, and throw a {@link BackupException} with the reason {@code
- * FAILED}. {@code toString} is the location.
+ * A location that stores backups or the archive (the continuous backup) as named objects, either in
+ * a directory or in an S3 bucket. Each object is written as a whole and becomes visible only when
+ * it is complete. The parts of a name are separated by {@code /}.
+ *
+ * <p>Implementations are thread-safe. The methods block, and throw a {@link BackupException} with
+ * the reason {@code FAILED} if the location cannot be accessed. {@code toString} returns the
+ * location.
  */
 public interface ObjectStore extends AutoCloseable {
   /**
-   * Does not access the location yet.
+   * Returns the store for a location, without accessing the location.
    *
    * @param location a directory, or {@code s3://BUCKET/PREFIX}
-   * @throws IllegalArgumentException if the location is neither
-   * @throws IllegalStateException if the application lacks the AWS SDK
+   * @throws IllegalArgumentException if the location is neither a directory path nor a valid S3
+   *     address
+   * @throws IllegalStateException if the location is in S3 and the AWS SDK is not on the class path
    */
   static ObjectStore at(String location) {
     if (location.isBlank() || location.matches("(?is)\\W*\\w{2,}:/.*|s3:.*")) {
@@ -35,36 +40,44 @@ public interface ObjectStore extends AutoCloseable {
   }
 
   /**
-   * Creates the directory of a new location. No other method does, because a mount may be missing.
+   * Creates the directory of a new location. No other method creates that directory, because a
+   * missing directory may mean that a volume is not mounted.
    */
   default void prepare() {}
 
   /**
-   * Creates an object unless it exists, and returns whether it has this content then. Some servers
-   * let two concurrent calls both succeed.
+   * Creates an object unless it already exists, and returns true if the object then has exactly
+   * this content. On some servers, two concurrent calls with different content can both return
+   * true.
    */
   boolean create(String name, byte[] content);
 
-  /** In bytes; empty if there is no such object. */
+  /** Returns the size of an object in bytes, or empty if the object does not exist. */
   OptionalLong size(String name);
 
-  /** Begins to create an object. The caller must choose a name that is not in use. */
+  /** Starts uploading a new object. The caller must choose a name that is not in use. */
   Upload upload(String name);
 
-  /** An object that is written piece by piece, and is not visible yet. Not thread-safe. */
+  /**
+   * The upload of an object that is written piece by piece. The object is not visible until {@link
+   * #complete} is called. An upload is not thread-safe.
+   */
   interface Upload extends AutoCloseable {
-    /** The caller must not change the piece afterwards. */
+    /** Appends bytes to the object. The caller must not modify {@code piece} afterwards. */
     void append(Bytes piece);
 
     /** Creates the object, atomically and durably. */
     void complete();
 
-    /** Discards the pieces, as far as possible, unless the object is complete. Never throws. */
+    /**
+     * Discards the uploaded pieces, as far as possible, unless {@link #complete} has succeeded.
+     * This method never throws.
+     */
     @Override
     void close();
   }
 
-  /** A whole {@link #upload}. */
+  /** Creates an object from the given pieces, by starting and completing an {@link #upload}. */
   default void put(String name, Iterator<Bytes> content) {
     try (var upload = upload(name)) {
       content.forEachRemaining(upload::append);
@@ -76,10 +89,13 @@ public interface ObjectStore extends AutoCloseable {
     put(name, List.of(Bytes.wrap(content)).iterator());
   }
 
-  /** Empty if there is no such object. */
+  /** Opens an object for reading. Returns empty if the object does not exist. */
   Optional<InputStream> open(String name);
 
-  /** How many objects a reader should request in advance, to hide the latency of a request. */
+  /**
+   * Returns the number of objects that a reader should request in advance to hide the latency of a
+   * request.
+   */
   default int readAhead() {
     return 0;
   }
@@ -97,17 +113,18 @@ public interface ObjectStore extends AutoCloseable {
   }
 
   /**
-   * The sizes of the objects in bytes, by their full names. A server may leave objects out, and
-   * list deleted ones.
+   * Returns the size in bytes of each object in a folder and its subfolders, keyed by the full name
+   * of the object. The listing may be out of date: a server may omit existing objects and include
+   * deleted objects.
    *
-   * @param folder empty, or ends with {@code /}
+   * @param folder a name prefix that ends with {@code /}, or the empty string to list all objects
    */
   SortedMap<String, Long> list(String folder);
 
-  /** Does nothing if there is no such object. */
+  /** Deletes an object. Does nothing if the object does not exist. */
   void delete(String name);
 
-  /** The location, whatever the working directory is. */
+  /** Returns the location in a form that does not depend on the working directory. */
   default String absoluteLocation() {
     return toString();
   }

@@ -6,9 +6,11 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * {@code s3://BUCKET/PREFIX?OPTION=VALUE&...}.
+ * The parsed form of an S3 location, which is written as {@code
+ * s3://BUCKET/PREFIX?OPTION=VALUE&...}. The options are {@code endpoint}, {@code region}, {@code
+ * encryption} and {@code kms-key}.
  *
- * @param prefix empty, or ends with {@code /}
+ * @param prefix the prefix of all object keys. It is either empty or ends with {@code /}
  */
 record S3Address(String bucket, String prefix, Map<String, String> options) {
   private static final Pattern ADDRESS =
@@ -34,7 +36,10 @@ record S3Address(String bucket, String prefix, Map<String, String> options) {
     return new S3Address(address.group(1), (address.group(2) + "/").substring(1), options);
   }
 
-  /** The message does not repeat the location, into which a secret may have been put by mistake. */
+  /**
+   * Throws an {@link IllegalArgumentException} if {@code isValid} is false. The message does not
+   * include the location, because the user may have put a secret into the location by mistake.
+   */
   private static void require(boolean isValid) {
     if (!isValid) {
       throw new IllegalArgumentException(

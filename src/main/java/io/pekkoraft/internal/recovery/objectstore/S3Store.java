@@ -35,9 +35,16 @@ import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** Keeps objects in a bucket of S3, or of a server with the same interface. */
+/**
+ * An {@link ObjectStore} that keeps its objects in a bucket of Amazon S3 or of an S3-compatible
+ * server. It requires the AWS SDK, which is an optional dependency.
+ */
 final class S3Store implements ObjectStore {
-  /** S3 allows 10 000 parts. They grow by this size after each thousand, to 430 GiB in all. */
+  /**
+   * The initial size of a part of a multipart upload. S3 allows at most 10,000 parts, so the part
+   * size grows by this amount after every 1,000 parts. An object can therefore have up to about 430
+   * GiB.
+   */
   private static final int PART_BYTES = 8 << 20;
 
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(1);
@@ -60,14 +67,18 @@ final class S3Store implements ObjectStore {
     this.kmsKey = address.options().get("kms-key");
   }
 
-  /** Built at its first use, because the search for the region may use the network, and fail. */
+  /**
+   * Returns the client, and creates it on first use. The constructor does not create the client,
+   * because looking up the AWS region may use the network and may fail.
+   */
   private synchronized S3Client client() {
     if (client == null) {
       var builder =
           S3Client.builder()
               .httpClientBuilder(UrlConnectionHttpClient.builder())
               .overrideConfiguration(it -> it.apiCallAttemptTimeout(ATTEMPT_TIMEOUT))
-              // Not all servers know the newer checksums, and our objects have their own.
+              // Use the SDK's newer checksums only where required, because not all servers support
+              // them and the stored objects have their own checksums.
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED);
       address
@@ -94,7 +105,7 @@ final class S3Store implements ObjectStore {
 
   @Override
   public boolean create(String name, byte[] content) {
-    if (size(name).isEmpty()) { // Not each server knows the condition.
+    if (size(name).isEmpty()) { // Check first, because some servers ignore If-None-Match.
       call(name, key -> putIfAbsent(key, partOf(List.of(Bytes.wrap(content)))));
     }
     return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
@@ -125,17 +136,22 @@ final class S3Store implements ObjectStore {
             content.body());
   }
 
-  /** Sends a small object in one request, and a larger one as a multipart upload. */
+  /**
+   * An upload that sends a small object in a single request, and a larger object as a multipart
+   * upload.
+   */
   private final class PartedUpload implements Upload {
     private final String name;
     private final List<CompletedPart> sent = new ArrayList<>();
 
-    /** The pieces of the next part. */
+    /** The buffered pieces that will form the next part. */
     private List<Bytes> pieces = new ArrayList<>();
 
     private long bytes;
 
-    /** Null unless a multipart upload is under way. */
+    /**
+     * The id of the multipart upload in progress, or null if no multipart upload is in progress.
+     */
     private @Nullable String uploadId;
 
     PartedUpload(String name) {
@@ -205,7 +221,8 @@ final class S3Store implements ObjectStore {
         try {
           client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(uploadId));
         } catch (SdkException | UncheckedIOException | IllegalStateException ignored) {
-          // The parts stay invisible, until a lifecycle rule of the bucket deletes them.
+          // Ignore the failure. The uploaded parts remain invisible until a lifecycle rule of the
+          // bucket deletes them.
         }
         uploadId = null;
       }
@@ -213,7 +230,11 @@ final class S3Store implements ObjectStore {
   }
 
   /**
-   * @param md5 in Base64. All servers check it, and Amazon S3 demands it under a default retention
+   * The content of one upload request, which is either a whole object or one part of a multipart
+   * upload.
+   *
+   * @param md5 the MD5 hash of the content, in Base64. MD5 is used because all servers check it,
+   *     and because Amazon S3 requires it for a bucket with a default Object Lock retention period
    */
   private record Part(RequestBody body, String md5) {}
 
@@ -279,7 +300,11 @@ final class S3Store implements ObjectStore {
         });
   }
 
-  /** A download that breaks off must not be taken for a damaged object. */
+  /**
+   * Wraps a download so that it throws an {@link EOFException} if it ends before {@code length}
+   * bytes have been read. Otherwise, an interrupted download would be mistaken for a corrupt
+   * object.
+   */
   private static InputStream requiringLength(InputStream download, @Nullable Long length) {
     return new FilterInputStream(download) {
       private long missing = length == null ? 0 : length;
@@ -310,7 +335,8 @@ final class S3Store implements ObjectStore {
           var sizes = new TreeMap<String, Long>();
           for (var object :
               client().listObjectsV2Paginator(it -> it.bucket(bucket).prefix(key)).contents()) {
-            if (!object.key().endsWith("/")) { // Some tools store a mark for each folder.
+            // Skip the marker objects that some tools store for folders.
+            if (!object.key().endsWith("/")) {
               sizes.put(object.key().substring(address.prefix().length()), object.size());
             }
           }

@@ -37,30 +37,47 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores all data directories of a new cluster in one process, by running a {@link Standby} with
- * a fixed end for each of them. The standbys load, resume, lock and publish as they do on separate
- * machines. This class adds only what needs a view of all directories: it checks all before it
- * changes any, and publishes none before all are prepared.
+ * Restores all data directories of a new cluster in one process, from a single backup or from the
+ * archive. For each directory, it runs a {@link Standby} (the job that restores one directory) with
+ * a fixed end position. The standbys lock, load, resume and finish their directories as they do on
+ * separate machines. A directory is <em>prepared</em> when only renames remain to be done, and
+ * <em>published</em> when its files have been moved into place, so that a node can start on it.
+ * This class adds only the rules that concern all directories: it checks all directories before it
+ * changes any, and publishes no directory until all are prepared.
  *
- * <p>The standbys take their steps at the same time, in rounds. They wait only for each other, so
- * no round needs a pause, and they read the same files at about the same time.
+ * <p>The standbys run in rounds, in which they each perform one step concurrently. They wait only
+ * for each other, so no pause is needed between rounds, and they read the same source files at
+ * about the same time.
  *
- * <p>The source may be read-only, so the {@link StandbyCoordination} is in the unfinished part of
- * the first directory, which is published last. Example: the process is killed after it has
- * published the second of three directories. The repeated command finds the decision with the ids
- * of the new cluster in the first directory, and so the other two join the same cluster. Each
- * directory is marked with the id of the run, so a directory of another run is rejected.
+ * <p>The standbys share their plan and the ids of the new cluster through a {@link
+ * StandbyCoordination}. The source may be read-only, so these objects are stored among the
+ * temporary files of the first directory, which is published last. For example, suppose that the
+ * process is killed after it has published the second of three directories. The repeated command
+ * finds the ids of the new cluster in the first directory, so the two remaining directories become
+ * part of the same cluster. Each directory is marked with the id of its restore (the <em>run</em>),
+ * so a directory that belongs to another restore is rejected.
  */
 public final class LocalRestore implements BackgroundJob {
   private static final long MEMORY_BYTES = 64 << 20;
 
-  /** Below this size, the data is loaded too soon for {@link Standby#rehearse} to save time. */
+  /**
+   * The minimum size of the source data for which {@link Standby#rehearse} is called. Less data is
+   * loaded so quickly that warming up in the background saves no time.
+   */
   private static final long REHEARSAL_BYTES = 32 << 20;
 
-  /** A restore erases nothing. The new cluster does, by the erasure marks that it inherits. */
+  /**
+   * An erasure deadline that is never reached, because a restore does not remove deleted data from
+   * its files. The restored databases record the time of their oldest unerased deletion, and the
+   * new cluster erases the data accordingly.
+   */
   private static final Duration NO_ERASURE = Duration.ofDays(365_000);
 
-  /** The standbys see each other's writes in the next round, so they never wait for this long. */
+  /**
+   * The number of consecutive rounds without progress that are tolerated before the restore fails.
+   * The standbys see each other's writes in the next round, so a healthy restore does not reach
+   * this limit.
+   */
   private static final int MAX_IDLE_ROUNDS = 5;
 
   private final Supplier<RestoreSource> sources;
@@ -74,28 +91,34 @@ public final class LocalRestore implements BackgroundJob {
   private final boolean keepsDataAfterFailure;
   private final List<NewDirectory> directories = new ArrayList<>();
 
-  /** The standbys that have not ended, in the order of their directories. */
+  /** The standbys that have not finished yet, in the order of their directories. */
   private final List<Standby> standbys = new ArrayList<>();
 
   private boolean hasBegun;
 
-  /** If true, a node may already run on one of the directories, so nothing may be deleted. */
+  /**
+   * True once this run or an earlier attempt may have published a directory. A node may then
+   * already be running on that directory, so a failure must not delete any of the restored data.
+   */
   private boolean isPublishing;
 
   private int idleRounds;
   private volatile String lastLine = "";
 
-  // Guarded by the monitor, because the standbys report their progress from several threads.
+  // The next two fields are guarded by this object's monitor, because the standbys report their
+  // progress from several threads.
   private long reportedBytes = -1;
   private @Nullable RuntimeException cancellation;
 
   /**
-   * Checks the source and all directories, and changes nothing yet.
+   * Checks the source and all target directories, without starting the restore.
    *
-   * @param sources gives each standby its own reader of the same source
-   * @param environment its executor also runs the standbys, so it needs a thread for each
-   * @throws BackupException if the source can't restore the point, if a directory has other data,
-   *     if the target does not suit the source, or if the clock is behind
+   * @param sources creates a separate reader of the same source for each standby
+   * @param environment the environment of the standbys. Its executor also runs their steps, so the
+   *     executor needs one thread for each directory
+   * @throws BackupException if the source cannot restore the requested point, if a directory
+   *     contains other data, if the target does not suit the source, or if this machine's clock is
+   *     behind the time of the data
    */
   public LocalRestore(
       Supplier<RestoreSource> sources,
@@ -110,7 +133,8 @@ public final class LocalRestore implements BackgroundJob {
     var source = sources.get();
     source.refresh();
     this.selection = source.select(point);
-    // The API promises that the failed restore of a single backup leaves nothing behind.
+    // Keep data for resuming only when restoring from an archive, because the API promises that a
+    // failed restore of a single backup leaves nothing behind.
     this.keepsDataAfterFailure = !(source instanceof SingleBackup);
     var shape = RestorePlan.shapeOf(selection.base(), target, paths.size());
     var state = selection.state();
@@ -151,9 +175,10 @@ public final class LocalRestore implements BackgroundJob {
   }
 
   /**
-   * Restores on the real disk, and blocks until the directories are durable.
+   * Runs a complete restore on the real file system, and blocks until the directories are durable.
    *
-   * @param progress is called by one thread at a time. It may throw, to cancel the restore
+   * @param progress receives the progress, from one thread at a time. It may throw to cancel the
+   *     restore
    */
   public static RestoreResult run(
       Supplier<RestoreSource> sources,
@@ -193,8 +218,14 @@ public final class LocalRestore implements BackgroundJob {
   }
 
   /**
-   * An idle archive gains segments, but no writes, so its newest point may get a later time. The
-   * commands of a machine group do not raise the offset, so they show only in its snapshots.
+   * Returns true if this command restores the same data as the interrupted command that chose the
+   * state {@code earlier}.
+   *
+   * <p>The times are compared only if the operator has requested a time, because the archive of an
+   * idle cluster gains segments without writes, so its newest point gets a later time for the same
+   * data. For a restore of the newest point, the snapshots are compared as well, because the
+   * commands of a machine group (a group that runs an application's state machine) do not raise the
+   * event store's offset and are visible only in the snapshots.
    */
   private boolean endsLike(ArchivedState earlier) {
     var state = selection.state();
@@ -230,10 +261,10 @@ public final class LocalRestore implements BackgroundJob {
   }
 
   /**
-   * Runs one round. After an exception, only {@link #close} may follow.
+   * Runs one round of the restore. After an exception, only {@link #close} may be called.
    *
-   * @throws BackupException if the source is damaged, or a disk fails. Its message says whether the
-   *     restore can be resumed
+   * @throws BackupException if the source is corrupt or a disk fails. The message states whether
+   *     the restore can be resumed
    */
   @Override
   public Next step() {
@@ -254,7 +285,12 @@ public final class LocalRestore implements BackgroundJob {
     }
   }
 
-  /** If this fails, another process may be using the directories, so its files must stay. */
+  /**
+   * Creates the standbys, each of which locks its directory. If locking fails, another process may
+   * be using the directories, and that process's files must not be deleted. The cleanup therefore
+   * covers only the directories that were locked here, and happens only if no plan has been stored
+   * yet.
+   */
   private void lockDirectories() {
     var own =
         new Standby.Environment(
@@ -281,12 +317,14 @@ public final class LocalRestore implements BackgroundJob {
   private void begin() {
     hasBegun = true;
     if (standbys.stream().allMatch(Standby::isPrepared)) {
-      // An earlier run may have moved files into place, and have deleted the coordination.
+      // Continue with publishing, and do not store the plan again. An earlier attempt may already
+      // have moved files into place and deleted the coordination objects.
       isPublishing = true;
       return;
     }
     coordination.propose(plan);
-    // The snapshots are needed last, but damage in them should not be found after hours of loading.
+    // Verify the snapshots now, although they are needed last, so that a corrupt snapshot is not
+    // discovered only after hours of loading.
     plan.end().orElseThrow().snapshots().open(sources.get().store());
     if (selection.info().bytes() >= REHEARSAL_BYTES) {
       standbys.get(0).rehearse();
@@ -314,7 +352,7 @@ public final class LocalRestore implements BackgroundJob {
                     CompletableFuture.supplyAsync(
                         it::step, due.size() == 1 ? Runnable::run : environment.compactions()))
             .toList();
-    // This waits for all steps even if one fails, so that no thread writes during the cleanup.
+    // Wait for all steps even if one fails, so that no thread is still writing during the cleanup.
     CompletionStages.await(CompletableFuture.allOf(steps.toArray(CompletableFuture[]::new)));
     var results = steps.stream().map(CompletableFuture::join).toList();
     IntStream.range(0, due.size())
@@ -331,7 +369,11 @@ public final class LocalRestore implements BackgroundJob {
     }
   }
 
-  /** Passes on the progress of the most advanced standby. A cancellation stops all standbys. */
+  /**
+   * Reports the progress of the most advanced standby to the caller. If the caller's callback
+   * throws to cancel the restore, the same exception is thrown to every standby that reports later,
+   * so that all standbys stop.
+   */
   private synchronized void report(BackupProgress progress) {
     if (cancellation != null) {
       throw cancellation;
@@ -346,7 +388,10 @@ public final class LocalRestore implements BackgroundJob {
     }
   }
 
-  /** Keeps the data if a repetition can use it, and otherwise deletes it. */
+  /**
+   * Handles a failure of the restore, and returns the exception to throw. The data is kept if a
+   * repeated command can resume from it, and is deleted otherwise.
+   */
   private BackupException stop(Throwable cause) {
     var isPermanent =
         cause instanceof BackupException known && known.reason() != BackupException.Reason.FAILED;
@@ -354,7 +399,8 @@ public final class LocalRestore implements BackgroundJob {
       try {
         standbys.forEach(Standby::flush);
       } catch (RuntimeException e) {
-        // The repetition then applies the segments since the last successful flush again.
+        // Ignore the failure. The repeated command applies the segments since the last successful
+        // flush again.
       }
       return failure(
           "The restore has stopped. Repeat it to resume. The cause: "
@@ -367,7 +413,10 @@ public final class LocalRestore implements BackgroundJob {
         : failure("The restore has failed, and its files were deleted: " + cause, cause);
   }
 
-  /** The first directory goes last, because its lock keeps other processes out of all of them. */
+  /**
+   * Deletes the unpublished data from all locked directories. The first directory is cleaned up
+   * last, because its lock keeps other processes out of all the directories.
+   */
   private void undo(Throwable cause) {
     for (var index = standbys.size() - 1; index >= 0; index--) {
       try {
@@ -383,7 +432,10 @@ public final class LocalRestore implements BackgroundJob {
     return new BackupException(BackupException.Reason.FAILED, message, cause);
   }
 
-  /** Describes the new cluster. A resumed restore has the state that its first run has chosen. */
+  /**
+   * Returns a description of the new cluster. For a resumed restore, the result describes the state
+   * that the first attempt selected.
+   */
   public RestoreResult result() {
     var state = plan.end().orElseThrow();
     var machines = new TreeMap<String, Instant>();
@@ -407,7 +459,10 @@ public final class LocalRestore implements BackgroundJob {
         state.snapshots().missing());
   }
 
-  /** Before the end, this is like a crash: the same command resumes the restore. */
+  /**
+   * Closes the standbys and releases their directories. If the restore has not finished, the effect
+   * is the same as a crash, and repeating the command resumes the restore.
+   */
   @Override
   public void close() {
     standbys.forEach(Standby::close);

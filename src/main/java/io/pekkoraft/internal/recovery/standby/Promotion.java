@@ -22,28 +22,40 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Ends a standby: it shuts the former cluster out, and fixes one cut and new ids for all nodes.
+ * Implements {@code pekko-raft backup promote}, which turns a standby into a new cluster. A standby
+ * is a set of nodes that continuously restore the archive (the continuous backup) of the <em>former
+ * cluster</em>. The promotion first <em>fences</em> the former cluster, by writing an object to the
+ * archive that makes that cluster reject writes. It then stores a <em>decision</em>, which fixes
+ * the archive position (the <em>cut</em>) and the new ids for all standby nodes.
  *
- * <p>A cluster that is cut off from its archive looks like one that has stopped, but goes on
- * acknowledging writes. So only the {@link FinalSegment} of {@code ctl close} proves that nothing
- * is lost, and any other promotion must be forced.
+ * <p>A cluster that has lost its connection to the archive looks like a stopped cluster, but
+ * continues to acknowledge writes. Only the {@link FinalSegment} that {@code ctl close} writes
+ * proves that the archive contains all acknowledged writes. Any other promotion must therefore be
+ * forced with {@code --force}.
  *
- * <p>The cut is normally the end of the archive, which each node then reaches by itself. If the
- * archive is lost, the nodes can't, and may be a segment apart. Then it is the newest state of
- * which each group has a replica, and the other nodes join the new cluster without data.
+ * <p>The cut is normally the end of the archive, which each node then reaches on its own. If the
+ * archive is lost, the nodes cannot advance, and may be one segment apart. In that case, the cut is
+ * the newest state for which every event group has a replica on some node. The nodes that do not
+ * have this state join the new cluster without data.
  *
- * <p>A decision can't be changed, because nodes may have carried it out. It becomes void when the
- * former cluster is opened again, which only the archive shows. So a repeated command asks the
- * archive before it reports an earlier decision, and rejects a void one for good.
+ * <p>A decision cannot be changed, because nodes may already have carried it out. However, the
+ * decision becomes <em>void</em> if the former cluster is reopened for writes, which only the
+ * archive shows. A repeated command therefore checks the archive before it reports an earlier
+ * decision, and permanently rejects a void decision.
  *
- * <p>The command goes through the states of {@link State}, and {@link #transition} lists all
- * transitions. It keeps nothing on its own machine. If it is interrupted, the next command begins
- * with the first state, and finds the objects that the earlier one has written.
+ * <p>The command is a state machine with the states in {@link State}, and {@link #transition} lists
+ * all transitions. It stores nothing on its own machine. If it is interrupted, the next command
+ * starts in the first state and finds the objects that the earlier command has written.
  *
- * <p>The methods block, and throw a {@link BackupException}. For one use.
+ * <p>The methods block, and throw a {@link BackupException} on failure. An instance can be used
+ * only once.
  */
 public final class Promotion {
-  /** A node may first have to wait for a timeout of the lost archive. */
+  /**
+   * How long the command waits for the nodes to report that they have stopped applying segments.
+   * The timeout is long, because a node may first have to wait for a request to the lost archive to
+   * time out.
+   */
   private static final Duration FREEZE_TIMEOUT = Duration.ofMinutes(2);
 
   private static final String OTHER_STANDBY =
@@ -62,61 +74,101 @@ public final class Promotion {
 
   private boolean isForced;
 
-  /** Known after {@code CHECKING}, and read again in {@code FREEZING}. */
+  /**
+   * The state that the archive can provide. The field is set in {@code CHECKING}, and is updated in
+   * {@code FREEZING}.
+   */
   private Offer offer;
 
   /** The highest offset that this command has seen in the archive. */
   private long archivedOffset;
 
-  /** See {@link ArchivedStops.Takeover#reopenings}. */
+  /**
+   * How often {@code ctl open --force} had reopened the former cluster before this promotion, or
+   * empty if that count could not be read; see {@link ArchivedStops.Takeover#reopenings}.
+   */
   private Optional<Long> reopenings = Optional.empty();
 
-  /** Empty unless the archive tells the former cluster to refuse writes. */
+  /**
+   * The promotion recorded in the archive that makes the former cluster reject writes, or empty if
+   * no such record is known. The record may belong to another standby.
+   */
   private Optional<ArchivedStops.Claim> claim = Optional.empty();
 
-  /** The final segment after which {@code FENCING} has kept the former cluster closed. */
+  /**
+   * The final segment at which {@code FENCING} has fenced the closed former cluster, or empty if
+   * the cluster was not fenced at a final segment.
+   */
   private Optional<FinalSegment> fencedAt = Optional.empty();
 
-  /** Known after {@code CHOOSING}. */
+  /** The state and the founding nodes of the new cluster. The field is set in {@code CHOOSING}. */
   private Choice choice;
 
-  /** Known in {@code REPEATING} and {@code PROMOTED}. */
+  /**
+   * The stored decision, which may come from another command. The field is set before the state
+   * {@code REPEATING} or {@code PROMOTED} is entered.
+   */
   private StandbyCoordination.Decision decision;
 
-  /** The comments say what each state does, and what remains if the command stops after it. */
+  /**
+   * The states of the command. The comment on each state describes what the state does, and which
+   * effects remain if the command stops after that state.
+   */
   private enum State {
     /** Looks for the decision of an earlier command. */
     STARTING,
-    /** Rejects a promotion that should not or would not succeed. Nothing is changed yet. */
+    /** Rejects a promotion that is unsafe or cannot succeed. Nothing has been changed yet. */
     CHECKING,
-    /** Shuts the former cluster out. It stays closed until {@code ctl open --force}. */
+    /**
+     * Makes the former cluster reject writes. That cluster stays closed until an operator runs
+     * {@code ctl open --force}.
+     */
     FENCING,
-    /** Stops the nodes, and then finds the end of the archive. They apply no further segment. */
+    /**
+     * Tells the standby nodes to stop following the archive, and then finds the end of the archive.
+     * The nodes do not advance to any newer segment afterwards.
+     */
     FREEZING,
-    /** Chooses the state of the new cluster, and the nodes that found it. */
+    /**
+     * Chooses the state with which the new cluster starts, and the nodes that bootstrap the
+     * cluster.
+     */
     CHOOSING,
     /** Writes the decision. The nodes then finish their directories without this command. */
     DECIDING,
-    /** Checks that the decision of another command still holds, and completes its fence. */
+    /**
+     * Checks that the decision of another command is still valid, and fences the former cluster if
+     * that command could not do so.
+     */
     REPEATING,
     PROMOTED
   }
 
   /**
-   * What the archive offers.
+   * The state that the archive can provide for the new cluster.
    *
-   * @param state empty if the archive can't be read
-   * @param stop present if the state has all that the stopped cluster has acknowledged
-   * @param losses why the state may lack acknowledged writes, as sentences
+   * @param state the state, or empty if the archive cannot be read
+   * @param stop the final segment of the closed former cluster. It is present only if {@code state}
+   *     contains all writes that the cluster has acknowledged
+   * @param losses sentences that explain why the state may be missing acknowledged writes
    */
   private record Offer(
       Optional<ArchivedState> state, Optional<FinalSegment> stop, List<String> losses) {}
 
-  /** A state, and the nodes that have it or can get it. */
+  /**
+   * A candidate for the state with which the new cluster starts.
+   *
+   * @param founders the reports of the nodes that have this state or can load it from the archive
+   * @param isOfArchive true if the archive provides the state, and false if the state was taken
+   *     from a node's report
+   */
   private record Choice(ArchivedState state, List<StandbyReport> founders, boolean isOfArchive) {}
 
   /**
-   * @param pause waits a little, while the nodes are expected to report
+   * Creates the command, and reads the standby's plan and nodes from {@code coordination}.
+   *
+   * @param pause sleeps briefly. It is called between polls while the command waits for the nodes'
+   *     reports
    */
   public Promotion(
       Archive archive, StandbyCoordination coordination, SystemClock clock, Runnable pause) {
@@ -131,9 +183,11 @@ public final class Promotion {
   }
 
   /**
-   * Returns the decision of an earlier promotion, if there was one.
+   * Promotes the standby and returns the decision. If an earlier command has already promoted the
+   * standby, that decision is checked and returned instead.
    *
-   * @param isForced whether acknowledged writes may be lost, and the nodes need not be ready
+   * @param isForced true to promote even if acknowledged writes may be lost or the nodes are not
+   *     ready
    */
   public StandbyCoordination.Decision run(boolean isForced) {
     this.isForced = isForced;
@@ -144,7 +198,10 @@ public final class Promotion {
     return decision;
   }
 
-  /** The table of transitions. Each action may also throw, which ends the command. */
+  /**
+   * Performs the action of a state, and returns the next state. Any action may throw, which aborts
+   * the command.
+   */
   private State transition(State state) {
     return switch (state) {
       case STARTING -> findsDecision() ? State.REPEATING : State.CHECKING;
@@ -204,7 +261,11 @@ public final class Promotion {
     return claim.filter(it -> !it.isOwn()).isPresent();
   }
 
-  /** Without {@code --force}, the promotion ends here unless it is the only writer from now on. */
+  /**
+   * Fences the former cluster at its final segment, for a promotion without {@code --force}.
+   * Rejects the promotion unless both the former cluster and any other standby are shut out, so
+   * that only the new cluster will accept writes.
+   */
   private void fence() {
     try {
       claim = tryToFenceAtFinalSegment() ? stops.claimOf(plan.id()) : Optional.empty();
@@ -222,7 +283,11 @@ public final class Promotion {
     }
   }
 
-  /** The former cluster reads only one object, so damage in all others does not matter here. */
+  /**
+   * Fences the former cluster for a promotion with {@code --force}, if the archive is writable. The
+   * former cluster reads only one object to detect a promotion, so fencing works even if all other
+   * objects of the archive are corrupt.
+   */
   private void fenceByForce() {
     fenceIfWritable(
         () -> {
@@ -236,7 +301,8 @@ public final class Promotion {
     try {
       write.run();
     } catch (BackupException e) {
-      // The write may have arrived nevertheless. Otherwise the decision has a warning.
+      // Ignore the failure, because the write may have succeeded nevertheless. If it has not, the
+      // decision contains a warning that the former cluster is not shut out.
     }
     claim = ifReadable(() -> stops.claimOf(plan.id())).flatMap(it -> it);
   }
@@ -256,7 +322,7 @@ public final class Promotion {
     }
   }
 
-  /** Returns false if another command has written its decision first. */
+  /** Stores the decision. Returns false if another command has stored its own decision first. */
   private boolean decidesFirst() {
     var losses = lossesOf(choice);
     if (isOthers(claim)) {
@@ -284,7 +350,10 @@ public final class Promotion {
   }
 
   /**
-   * If the note is missing or can't be read, the nodes remove all deleted data from their files.
+   * Returns the number of the archive segment at which {@code ctl erase} last removed deleted data
+   * from the former cluster's files, according to the note that this command leaves in the archive.
+   * If the note is missing or unreadable, the result is {@code Long.MAX_VALUE}, which makes the
+   * nodes remove all deleted data from their files.
    */
   private Optional<Long> lastErasure() {
     return ifReadable(
@@ -316,9 +385,14 @@ public final class Promotion {
     }
   }
 
-  /** The archive may have become writable since the earlier command. */
+  /**
+   * Completes a forced repetition of a promotion whose fencing the archive does not confirm. Tries
+   * to fence the former cluster again, because the archive may have become writable since the
+   * earlier command. Then allows the nodes to finish without confirmation, and adds {@code loss} to
+   * the reported losses.
+   */
   private void repeatUnconfirmed(String loss) {
-    readArchive(); // It throws if the archive is that of another cluster.
+    readArchive(); // This call throws if the archive belongs to another cluster.
     fenceIfWritable(
         () -> {
           if (stops.hasArchive()) {
@@ -345,7 +419,10 @@ public final class Promotion {
             decision.erasure());
   }
 
-  /** Reads as much as the damage of the archive permits. */
+  /**
+   * Returns the best state that the archive can provide. A corrupt or unreadable archive does not
+   * fail this method; the problems are listed as losses in the result.
+   */
   private Offer readArchive() {
     var losses = new ArrayList<String>();
     try {
@@ -368,8 +445,12 @@ public final class Promotion {
   }
 
   /**
-   * A {@code ctl open} that comes too late voids the final segment, but no node opens, because each
-   * finds the promotion. So a segment at which this command has fenced the cluster stays valid.
+   * Returns the final segment of the closed former cluster. If there is no valid final segment,
+   * adds the reason to {@code losses} and returns empty.
+   *
+   * <p>A {@code ctl open} that runs after the fencing marks the final segment as void, but no node
+   * reopens, because each node finds the promotion in the archive. A final segment at which this
+   * command has fenced the cluster therefore remains valid.
    */
   private Optional<FinalSegment> readFinalSegment(List<String> losses) {
     try {
@@ -411,7 +492,11 @@ public final class Promotion {
     return coordination.reports(plan).stream().filter(it -> it.isRecent(now)).toList();
   }
 
-  /** The former cluster must not be shut out in favor of one that can't serve for hours. */
+  /**
+   * Returns an objection if an event group does not have a majority of its replicas on nodes that
+   * are following the archive, and an empty list otherwise. The former cluster must not be shut out
+   * in favor of a cluster that may need hours to load its data.
+   */
   private List<String> unreadyGroups(List<StandbyReport> reports) {
     var following =
         reports.stream()
@@ -437,7 +522,11 @@ public final class Promotion {
         .toList();
   }
 
-  /** The newest state of which each group gets a replica; that of the archive if they are equal. */
+  /**
+   * Returns the newest state for which every event group has at least one replica on a reporting
+   * node, or empty if there is no such state. If the archive and a node have equally new states,
+   * the archive's state is preferred.
+   */
   private Optional<Choice> choose(List<StandbyReport> reports) {
     var choices = new ArrayList<Choice>();
     offer.state().ifPresent(state -> choices.add(new Choice(state, reports, true)));
@@ -455,7 +544,12 @@ public final class Promotion {
                 .thenComparingInt(choice -> choice.founders().size()));
   }
 
-  /** A report is some seconds old. Its state is certain only once its node has stopped there. */
+  /**
+   * Chooses the state of the new cluster. If the archive's state cannot be used, the choice depends
+   * on the states in the nodes' reports. A report is several seconds old, and its state is reliable
+   * only once the node has stopped there, so this method first waits for the nodes to report that
+   * they are frozen.
+   */
   private void chooseWhileFrozen() {
     var reports = recentReports();
     var best = choose(reports);
@@ -487,7 +581,11 @@ public final class Promotion {
                     + " `pekko-raft ctl open --force` there."));
   }
 
-  /** Ends a restore that does not follow the archive, if all its nodes have the data. */
+  /**
+   * Stores the decision for an ordinary restore, which has a fixed end and does not follow the
+   * archive, if all of its nodes have reported that they have reached that end. Does nothing
+   * otherwise.
+   */
   void decideIfComplete(RestoreSource source) {
     var reports = coordination.reports(plan);
     if (reports.stream().filter(it -> it.data().equals(plan.end())).count() == plan.nodes()) {

@@ -35,16 +35,28 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node of a standby. It agrees with the other nodes on which groups it gets, keeps them at the
- * end of the archive, and after the {@link Promotion} turns them into a data directory.
+ * The job that runs one node of a standby. A standby is a set of data directories that continuously
+ * restore the archive (the continuous backup) of a running cluster, so that they can quickly
+ * replace that <em>former cluster</em>. The archive consists of base backups and of segments with
+ * the later writes, and a <em>cut</em> is the state of the event store at one position in the
+ * archive.
  *
- * <p>It also performs every restore, of an archive or of a single backup. A restore is a standby
- * whose cut is fixed from the start, and which promotes itself when all nodes have reached it.
- * Either each node runs one for its own directory, or a {@link LocalRestore} runs all of them.
+ * <p>The job has three phases. First, it agrees with the other nodes, through the {@link
+ * StandbyCoordination}, on the event groups (the Raft groups that store the entities) that this
+ * node holds. Then it follows the archive, by loading a base backup and applying each new segment.
+ * A {@link Promotion} <em>freezes</em> the nodes, so that they accept no newer segment, and stores
+ * a <em>decision</em> with the cut and the ids of the new cluster. Finally, the job advances to
+ * that cut and <em>publishes</em> the result as a data directory on which a node can start.
  *
- * <p>A step that loads a base backup takes long, so this job runs on the thread of its command. A
- * standby reports the failures of the archive, and tries again. A step throws if the options or the
- * directory are wrong, or if the disk fails.
+ * <p>This class also performs every ordinary restore, from an archive or from a single backup. A
+ * restore is a standby whose cut is fixed from the start, and which promotes itself when all nodes
+ * have reached that cut. Either each node runs this job for its own directory, or a {@link
+ * LocalRestore} runs the jobs for all directories.
+ *
+ * <p>A step that loads a base backup takes a long time, so this job runs on the thread of its
+ * command. A standby that follows the archive reports failures to read the archive and retries,
+ * whereas a restore throws. A step also throws if the options or the directory are wrong, or if the
+ * disk fails.
  */
 public final class Standby implements BackgroundJob {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -71,26 +83,39 @@ public final class Standby implements BackgroundJob {
 
   private Phase phase = Phase.JOINING;
 
-  // Known after the phase JOINING.
+  // The next three fields are set in the phase JOINING.
   private StandbyCoordination.Plan plan;
   private StandbyData.Groups groups;
   private @Nullable StandbyReplay replay;
 
-  /** The newest cut that was found before the standby was frozen. */
+  /**
+   * The cut toward which this node is advancing. It is the newest cut that was found before a
+   * promotion froze the standby, or the fixed end of a restore.
+   */
   private Optional<ArchiveCut> goal = Optional.empty();
 
   private Optional<StandbyCoordination.Decision> decision = Optional.empty();
   private boolean isFrozen;
 
-  /** The segment at which {@code ctl erase} last ran, as of the last look at the archive. */
+  /**
+   * The number of the archive segment at which {@code ctl erase} last removed deleted data from the
+   * former cluster's files, as of the last check of the archive. This node must remove that data
+   * from its own files too.
+   */
   private Optional<Long> erasure = Optional.empty();
 
   private boolean hasAnnouncedErasure;
 
-  /** Whether the last step had nothing to do, so that the next one polls in any case. */
+  /**
+   * True if the last step had nothing to do. The next step then polls the archive even if the poll
+   * interval has not elapsed.
+   */
   private boolean isIdle = true;
 
-  /** The minute of the cut at which it last looked for snapshots, and the version that it saw. */
+  /**
+   * The time of the cut, truncated to the minute, at which this node last checked the archive for
+   * new snapshots. The next field holds the version of the snapshots that the node found then.
+   */
   private Instant snapshotsMinute = Instant.MIN;
 
   private String snapshotsVersion = "";
@@ -98,28 +123,41 @@ public final class Standby implements BackgroundJob {
   private Duration retryPause = Duration.ZERO;
   private CompletableFuture<Void> rehearsal = CompletableFuture.completedFuture(null);
 
-  /** Describes corrupt files of this node. The reports have it until their data is loaded again. */
+  /**
+   * A description of corrupt files on this node, or empty if no corruption is known. The node's
+   * reports include the description until the data has been loaded again.
+   */
   private Optional<String> damage = Optional.empty();
 
-  /** Whether this node keeps corrupt tables, because the archive could not replace them. */
+  /**
+   * True if this node keeps its corrupt database files, because the archive cannot replace them and
+   * they may be the last copy of the data.
+   */
   private boolean keepsDamage;
 
   private enum Phase {
-    /** Waits for the plan, and for the other nodes, whose zones decide which groups it gets. */
+    /**
+     * The node waits for the shared plan and for the other nodes, because the names and zones of
+     * all nodes determine which event groups this node holds.
+     */
     JOINING,
     FOLLOWING,
-    /** Reaches the cut of the decision, and writes the data directory. */
+    /** The node advances to the cut that the decision specifies, and writes the data directory. */
     FINISHING,
     ENDED
   }
 
   /**
+   * The options of one node of a standby or restore.
+   *
    * @param node the name of this node
-   * @param nodes how many nodes the cluster gets
-   * @param target the shape of that cluster; its directories and zones do not count
-   * @param end empty to follow the archive until the promotion
-   * @param run identifies the {@link LocalRestore} that has made the plan; empty if the nodes run
-   *     separate commands
+   * @param nodes the number of nodes of the new cluster
+   * @param target the layout of the new cluster. The directories and zones in the target are
+   *     ignored
+   * @param end the point to restore, or empty to follow the archive until the promotion
+   * @param eraseWithin the time within which deleted data must be removed from this node's files
+   * @param run the id of the {@link LocalRestore} that has created the plan, or empty if each node
+   *     runs its own command
    */
   public record Options(
       Path directory,
@@ -131,7 +169,10 @@ public final class Standby implements BackgroundJob {
       Duration eraseWithin,
       Optional<String> run) {
 
-    /** The options of a node that runs its own command. */
+    /**
+     * Creates the options of a node that runs its own command, rather than being part of a {@link
+     * LocalRestore}.
+     */
     public Options(
         Path directory,
         String node,
@@ -144,15 +185,17 @@ public final class Standby implements BackgroundJob {
     }
 
     /**
-     * Names the node of one of a command's directories. The names sort like the directories,
-     * because the peers of plain groups are assigned in the order of the names.
+     * Returns the node name for the directory at {@code index} of a command that restores {@code
+     * count} directories, such as {@code restored-01}. The number is padded with zeros so that the
+     * names sort in the order of the directories, because the peers of plain groups (groups whose
+     * peers the application spawns itself) are assigned in the order of the names.
      */
     public static String nodeName(String prefix, int index, int count) {
       var number = String.valueOf(index + 1);
       return prefix + "-" + "0".repeat(String.valueOf(count).length() - number.length()) + number;
     }
 
-    /** The options that all nodes must share, as they are typed. */
+    /** Returns the options that must be the same on all nodes, in command-line syntax. */
     private String shared() {
       var text = new StringBuilder("--nodes " + nodes);
       if (end.isEmpty()) {
@@ -175,11 +218,15 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * @param founders opens the journal in a directory
-   * @param compactions runs the erasures, and other work beside the steps
-   * @param out gets the lines for the operator
-   * @param progress of a restore, or of a standby's load of a base backup. It may throw, to cancel
-   *     the step
+   * The file system, clock, threads and callbacks that a standby uses.
+   *
+   * @param founders opens the Raft journal and snapshot storage in a directory, so that the peers
+   *     of the new cluster can be written
+   * @param compactions runs the rewrites that remove deleted data from the files, and other work
+   *     that runs concurrently with the steps
+   * @param out receives the lines to print for the operator
+   * @param progress receives the progress of a restore, or of a standby that is loading a base
+   *     backup. It may throw to cancel the step
    */
   public record Environment(
       StoreFiles files,
@@ -188,7 +235,7 @@ public final class Standby implements BackgroundJob {
       Executor compactions,
       Consumer<String> out,
       Consumer<BackupProgress> progress) {
-    /** Creates an environment that writes the journal to real files. */
+    /** Creates an environment that writes the Raft journal to real files. */
     public Environment(
         StoreFiles files,
         SystemClock clock,
@@ -200,16 +247,20 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Locks the directory.
+   * Creates a node that restores from an archive, and locks the node's directory.
    *
-   * @throws BackupException if it has other data, or is in use
+   * @throws BackupException if the directory contains other data or is in use
    */
   public Standby(
       Archive archive, StandbyCoordination coordination, Options options, Environment environment) {
     this(new ArchiveTail(archive), coordination, options, environment);
   }
 
-  /** Like the other constructor, for any source. Only an archive can be followed. */
+  /**
+   * Creates a node that restores from an archive or from a single backup, and locks the node's
+   * directory. Only an archive can be followed, so for a single backup the options must specify an
+   * end.
+   */
   public Standby(
       RestoreSource source,
       StandbyCoordination coordination,
@@ -233,7 +284,10 @@ public final class Standby implements BackgroundJob {
             options.directory(), archive.store(), options.run(), environment.founders());
   }
 
-  /** Shortens the last steps, by work in the background; see {@link StandbyDirectory#rehearse}. */
+  /**
+   * Starts loading, in the background, the classes that are needed to write the data directory, so
+   * that the last steps are faster; see {@link StandbyDirectory#rehearse}.
+   */
   public void rehearse() {
     if (!directory.isFinished() && !directory.isPrepared()) {
       var now = now();
@@ -242,12 +296,18 @@ public final class Standby implements BackgroundJob {
     }
   }
 
-  /** Ignores a failure, because the real steps report the same problem. */
+  /**
+   * Waits for the background work that {@link #rehearse} has started. A failure of that work is
+   * ignored, because the real steps report the same problem.
+   */
   private void awaitRehearsal() {
     rehearsal.exceptionally(failure -> null).join();
   }
 
-  /** Whether only renames are left, which need no source, and which the next steps make. */
+  /**
+   * Returns true if the directory is finished, or if only renames remain. The next steps perform
+   * those renames, and do not need the source for them.
+   */
   boolean isPrepared() {
     return directory.isFinished() || directory.isPrepared();
   }
@@ -293,7 +353,11 @@ public final class Standby implements BackgroundJob {
     }
   }
 
-  /** A command must not report success for a finished directory that has other data. */
+  /**
+   * Throws if the finished directory was restored with other options or from another source. The
+   * command must not report success for a directory that contains different data than the operator
+   * has requested.
+   */
   private void requireSameCommand(Optional<StandbyDirectory.Restored> restored) {
     if (restored.isPresent()) {
       var earlier = restored.get();
@@ -314,7 +378,7 @@ public final class Standby implements BackgroundJob {
       tail.refresh();
       return tail.clusterId() != source;
     } catch (BackupException e) {
-      return false; // The archive of the former cluster need not exist any more.
+      return false; // The former cluster's archive may have been deleted since.
     }
   }
 
@@ -329,7 +393,10 @@ public final class Standby implements BackgroundJob {
             + " empty directory.");
   }
 
-  /** If not, this node's copy may be the last one, and most of it is still intact. */
+  /**
+   * Returns true if the archive can replace this node's data. If it cannot, a corrupt copy must be
+   * kept, because it may be the last copy and most of it is still intact.
+   */
   private boolean canLoadAgain() {
     try {
       refresh();
@@ -339,7 +406,11 @@ public final class Standby implements BackgroundJob {
     }
   }
 
-  /** A damaged database can't be used at all, so this node only looks for a way to replace it. */
+  /**
+   * Performs one step for a node that keeps corrupt databases. A corrupt database cannot be used at
+   * all, so the node only checks whether the archive can replace the data now, or whether the new
+   * cluster has been bootstrapped without this node.
+   */
   private Next awaitReplacement() {
     isFrozen = coordination.isFrozen();
     decision = coordination.decision();
@@ -411,7 +482,7 @@ public final class Standby implements BackgroundJob {
     retryPause = Duration.ZERO;
   }
 
-  // Joining.
+  // The phase JOINING.
 
   private Next join() {
     plan = coordination.plan().orElseGet(this::propose);
@@ -492,12 +563,16 @@ public final class Standby implements BackgroundJob {
             end.map(RestoreSource.Selection::route)));
   }
 
-  /** Whatever this directory has, the peers of its node may have voted elsewhere. */
+  /**
+   * Finishes a directory that cannot be a founding member of the new cluster, so that its node
+   * joins that cluster as a new node without data. Any data in the directory is discarded, because
+   * the peers of this node may already have voted from another directory.
+   */
   private Next joinWithoutData(StandbyCoordination.Decision decided) {
     try {
-      refresh(); // It throws if the decision is that of an earlier standby in this location.
+      refresh(); // This call throws if the decision belongs to an earlier standby in this location.
     } catch (BackupException e) {
-      // The archive of the former cluster need not exist any more.
+      // Ignore the failure, because the former cluster's archive may have been deleted since.
     }
     decided.takeover().ifPresent(this::requireNotAbandoned);
     if (!decided.cluster().shape().isCluster() || options.run().isPresent()) {
@@ -517,7 +592,7 @@ public final class Standby implements BackgroundJob {
             + "], so it has no data. Start its node, which joins that cluster as a new one.");
   }
 
-  // Following.
+  // The phase FOLLOWING.
 
   private Next follow() {
     replay.flushIfDue();
@@ -542,7 +617,9 @@ public final class Standby implements BackgroundJob {
     }
     var isFinal = plan.end().isPresent();
     if (isFinal) {
-      keepSnapshots(goal.get()); // A corrupt snapshot then fails the restore before the long load.
+      // Copy the snapshots first, so that a corrupt snapshot fails the restore before the long
+      // load.
+      keepSnapshots(goal.get());
     }
     if (!replay.hasReached(goal.get(), isFinal)) {
       replay.advance(goal.get(), isFinal, this::onProgress);
@@ -566,7 +643,8 @@ public final class Standby implements BackgroundJob {
       refresh();
       lookForErasure();
       var found = plan.end().map(ArchivedState::cut).or(() -> Optional.of(tail.end()));
-      // Only a look after the search proves that the promotion will find this segment too.
+      // Check for a freeze again after finding a new segment. If the standby is still not frozen,
+      // any promotion searches the archive later and therefore finds this segment too.
       isFrozen = !found.equals(goal) && coordination.isFrozen();
       goal = isFrozen ? goal : found;
     }
@@ -588,8 +666,10 @@ public final class Standby implements BackgroundJob {
   }
 
   /**
-   * Copies the snapshots of the other groups, so that a promotion needs no archive. All nodes look
-   * at the same segments, the first of each minute, so they usually have the same snapshots.
+   * Copies the snapshots of the groups that run an application's state machine from the archive to
+   * this node, so that a promotion is possible even if the archive is lost. Every node checks for
+   * new snapshots at the same segments, namely the first segment of each minute, so the nodes
+   * usually have the same snapshots.
    */
   private void keepSnapshots(ArchiveCut cut) {
     var minute = cut.time().truncatedTo(ChronoUnit.MINUTES);
@@ -614,12 +694,16 @@ public final class Standby implements BackgroundJob {
     }
   }
 
-  /** A local restore reads the snapshots from its source, before it publishes any directory. */
+  /**
+   * Returns true if this node keeps local copies of the snapshots. A {@link LocalRestore} needs no
+   * copies, because it reads the snapshots directly from its source before it publishes any
+   * directory.
+   */
   private boolean copiesSnapshots() {
     return options.run().isEmpty();
   }
 
-  // Finishing.
+  // The phase FINISHING.
 
   private Next finish(StandbyCoordination.Decision decided) {
     if (!decided.cluster().has(directory.id())) {
@@ -679,7 +763,12 @@ public final class Standby implements BackgroundJob {
     directory.publish();
   }
 
-  /** A decision that was reported as lossless may be void by now, which only the archive shows. */
+  /**
+   * Throws if the promotion has become void because the former cluster was reopened, which only the
+   * archive shows. For a promotion that was reported as lossless, this method also throws if the
+   * archive cannot confirm that the former cluster is still shut out, unless the operator has
+   * waived the confirmation with {@code --force}.
+   */
   private void requireConfirmed(ArchivedStops.Takeover takeover, boolean isLossless) {
     var holds = new ArchivedStops(archive).standingOf(takeover) == ArchivedStops.Standing.HOLDS;
     if (holds) {
@@ -695,7 +784,11 @@ public final class Standby implements BackgroundJob {
     }
   }
 
-  /** An archive that can't be read is no objection, because a failover must survive its loss. */
+  /**
+   * Throws if the archive shows that the former cluster was reopened after the promotion. The check
+   * passes if the archive cannot be read, because a failover must still work when the archive is
+   * lost.
+   */
   private void requireNotAbandoned(ArchivedStops.Takeover takeover) {
     if (new ArchivedStops(archive).standingOf(takeover) == ArchivedStops.Standing.VOID) {
       throw new IllegalStateException(
@@ -714,7 +807,11 @@ public final class Standby implements BackgroundJob {
     return isDone;
   }
 
-  /** A restore that does not follow has verified its files just now, when it loaded them. */
+  /**
+   * Verifies the checksums of a standby's database files one last time before the directory is
+   * finished. An ordinary restore skips this check, because it has just verified its files while
+   * loading them.
+   */
   private void verifyTables() {
     var unverified = plan.end().isEmpty() ? scrub.runLastPass(replay.stores()) : 0;
     if (unverified > 0) {
@@ -734,7 +831,7 @@ public final class Standby implements BackgroundJob {
     return Next.END;
   }
 
-  // Reporting.
+  // Reporting of the node's state.
 
   private void onProgress(BackupProgress progress) {
     environment.progress().accept(progress);
@@ -788,21 +885,24 @@ public final class Standby implements BackgroundJob {
     }
   }
 
-  /** Makes the data durable, so that the next run need not repeat any segment. */
+  /** Makes the data durable, so that the next run does not have to apply any segment again. */
   public void flush() {
     if (replay != null) {
       replay.flush();
     }
   }
 
-  /** Closes this node, and deletes all that it has not published. */
+  /** Closes this node, and deletes all files that it has not published. */
   void discard() {
     closeReplay();
     awaitRehearsal();
     directory.discard();
   }
 
-  /** Without a {@link #flush} before, this is like a crash. */
+  /**
+   * Closes the databases and releases the directory. Unless {@link #flush} was called first, the
+   * effect is the same as a crash.
+   */
   @Override
   public void close() {
     closeReplay();

@@ -20,24 +20,30 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The objects through which the nodes of a standby and the operator's commands agree. They are
- * JSON, and lie in the archive, or in another directory or bucket.
+ * The shared objects through which the nodes of a standby and the operator's commands coordinate. A
+ * standby is a set of nodes that continuously restore the archive (the continuous backup) of the
+ * <em>former cluster</em> until a {@link Promotion} turns them into a new cluster. The nodes never
+ * communicate directly. Instead, they read and write the following JSON objects, which are stored
+ * in the archive or in another directory or bucket.
  *
  * <pre>
- *   standby/plan        the {@link Plan}, from the first node that starts
- *   standby/node-N      the name and zone of a node. It takes the first number that is free
- *   standby/report-N    its {@link StandbyReport}; the only object that is ever replaced
- *   standby/frozen      exists from the moment that a promotion chooses its cut
+ *   standby/plan        the {@link Plan}, written by the first node that starts
+ *   standby/node-N      the name and zone of a node, which uses the first free number N
+ *   standby/report-N    the {@link StandbyReport} of node N; no other object is replaced
+ *   standby/frozen      tells the nodes to stop following, because a promotion has started
  *   standby/promotion   the {@link Decision}
- *   standby/unconfirmed exists once --force has accepted that the archive does not confirm it
- *   standby/founder-ID  exists once the directory with this id has become part of the new cluster
+ *   standby/unconfirmed lets the nodes finish although the archive does not confirm the
+ *                       promotion; written by --force
+ *   standby/founder-ID  exists once the directory with this id is part of the new cluster
  * </pre>
  *
- * <p>The first to create an object wins, so no lock is needed. The methods block, and throw a
- * {@link BackupException}.
+ * <p>No lock is needed, because the first process that creates an object wins and the other
+ * processes use its content. The methods block, and throw a {@link BackupException} on failure.
  */
 public record StandbyCoordination(ObjectStore store) {
-  /** The warning after a restore, and after a promotion that may have lost writes. */
+  /**
+   * The warning that is printed after a restore, and after a promotion that may have lost writes.
+   */
   public static final String REPEAT_ERASURES =
       "Data that was erased may be back, or still be in the files. Repeat the erasures with"
           + " `pekko-raft ctl erase` on the new cluster.";
@@ -48,17 +54,22 @@ public record StandbyCoordination(ObjectStore store) {
   private static final String PROMOTION = "promotion";
   private static final String UNCONFIRMED = "unconfirmed";
 
-  /** Long enough for the restart of a machine; see {@link Decision#requireRecent}. */
+  /**
+   * How long after its decision an interrupted restore can still be resumed. The time is long
+   * enough to restart a machine; see {@link Decision#requireRecent}.
+   */
   private static final Duration MAX_AGE_OF_RESUMED_DECISION = Duration.ofMinutes(5);
 
   /**
-   * What the nodes restore.
+   * Describes what the nodes restore. The first node stores the plan, and all other nodes use it.
    *
-   * @param id random, and tells this standby from another one of the same archive
-   * @param options those of the command, which must be equal on all nodes
-   * @param source identifies the archived cluster
-   * @param end empty for a standby, which follows the archive
-   * @param route how to reach the end; empty without an end, and in a plan of version 0.3.0
+   * @param id a random id that distinguishes this standby from other standbys of the same archive
+   * @param options the command-line options that must be the same on all nodes
+   * @param source the id of the archived cluster
+   * @param nodes the number of nodes of the new cluster
+   * @param end the state at which a restore ends, or empty for a standby, which follows the archive
+   * @param route the base backup and the amount of segment data that lead to {@code end}. Empty if
+   *     there is no end, or if version 0.3.0 wrote the plan
    */
   record Plan(
       String id,
@@ -70,7 +81,9 @@ public record StandbyCoordination(ObjectStore store) {
       Optional<RestoreSource.Route> route) {
 
     /**
-     * @throws IllegalStateException if the archive is that of another cluster
+     * Checks that {@code tail} reads the data of the cluster for which this plan was made.
+     *
+     * @throws IllegalStateException if the archive belongs to another cluster
      */
     void requireSource(RestoreSource tail, StandbyCoordination place) {
       if (tail.clusterId() != source) {
@@ -81,23 +94,31 @@ public record StandbyCoordination(ObjectStore store) {
 
   record Node(String name, String zone) {
 
-    /** Until the promotion, a node may get another disk, so its name stands for the id. */
+    /**
+     * Returns a description of this node's data directory in which the node's name serves as the
+     * directory id. The real id is not used before the promotion, because the node's disk may be
+     * replaced until then.
+     */
     NewCluster.Directory asDirectory() {
       return new NewCluster.Directory(name, name, zone);
     }
   }
 
   /**
-   * The end of a standby, which each node carries out for its own directory.
+   * The outcome of a promotion or restore: the data and the ids with which the new cluster starts.
+   * The decision is stored once, and each node carries it out for its own directory.
    *
-   * @param highestOffset the new cluster assigns only higher offsets
-   * @param losses what the operator has accepted with {@code --force}, as sentences
-   * @param isFormerShutOut whether the archive tells the former cluster to refuse writes
-   * @param stop the number of the stop in which the former cluster was closed when it was shut out;
-   *     empty if it may still have been accepting writes
-   * @param takeover empty for a restore, and for a promotion by version 0.3.0
-   * @param erasure the segment of the last {@code ctl erase}, if the nodes must remove its data
-   *     from their files before they finish
+   * @param highestOffset an event store offset above which the new cluster assigns all its offsets
+   * @param losses sentences that describe the possible data loss that the operator has accepted
+   *     with {@code --force}
+   * @param isFormerShutOut true if the archive contains the object that makes the former cluster
+   *     reject writes
+   * @param stop the number of the {@code ctl close} attempt that had closed the former cluster when
+   *     it was shut out, or empty if that cluster may still have been accepting writes
+   * @param takeover the facts with which a later check determines whether the former cluster has
+   *     been reopened. Empty for a restore, and for a promotion by version 0.3.0
+   * @param erasure the number of the archive segment at which {@code ctl erase} last ran. If
+   *     present, the nodes must remove the erased data from their files before they finish
    */
   public record Decision(
       ArchivedState state,
@@ -109,7 +130,11 @@ public record StandbyCoordination(ObjectStore store) {
       Optional<ArchivedStops.Takeover> takeover,
       Optional<Long> erasure) {
 
-    /** Asks the archive whether the former cluster has been opened since. Never throws. */
+    /**
+     * Checks in the archive whether this decision is still valid, or whether the former cluster has
+     * been reopened since. Returns {@code UNKNOWN} instead of throwing if the archive cannot be
+     * read.
+     */
     ArchivedStops.Standing standingIn(Archive archive) {
       return takeover
           .map(new ArchivedStops(archive)::standingOf)
@@ -117,10 +142,13 @@ public record StandbyCoordination(ObjectStore store) {
     }
 
     /**
-     * Rejects a restore that is resumed long after this decision. The first fencing tokens and
-     * offsets of the new cluster come from the time of the decision, and another cluster may have
-     * passed them since. Call it only while no directory is published, because all other
-     * directories must agree with a published one.
+     * Rejects a restore that is resumed long after this decision was made. The first fencing tokens
+     * and offsets of the new cluster are derived from the time of the decision, and another cluster
+     * may have used higher values since then.
+     *
+     * <p>Call this method only while no directory has been published (made ready for a node to
+     * start). After that, the restore must be completed with the same decision, because all other
+     * directories must agree with the published directory.
      */
     void requireRecent(Instant now, Object directory, String advice) {
       if (now.isAfter(cluster.time().plus(MAX_AGE_OF_RESUMED_DECISION))) {
@@ -136,7 +164,10 @@ public record StandbyCoordination(ObjectStore store) {
       }
     }
 
-    /** What the operator must know or do, apart from the losses, as sentences. */
+    /**
+     * Returns sentences that describe what the operator must know or do, in addition to the {@code
+     * losses}.
+     */
     public List<String> warnings() {
       var warnings = new ArrayList<String>();
       if (!isFormerShutOut) {
@@ -178,7 +209,10 @@ public record StandbyCoordination(ObjectStore store) {
                         + " --follow`. If they were given --coordination, add it here too."));
   }
 
-  /** Returns the plan that counts, which may be that of another node. */
+  /**
+   * Stores {@code plan} unless a plan already exists. Returns the stored plan, which may have been
+   * proposed by another node.
+   */
   Plan propose(Plan plan) {
     store.prepare();
     return createOrRead(PLAN, plan, Plan.class);
@@ -196,7 +230,10 @@ public record StandbyCoordination(ObjectStore store) {
             + " there.");
   }
 
-  /** Explains that the decision is void, and how to get a standby that can be promoted. */
+  /**
+   * Returns a message that explains that the promotion is void because the former cluster was
+   * reopened, and how to set up a new standby.
+   */
   String abandonment() {
     return "The promotion of the standby in ["
         + store
@@ -208,9 +245,10 @@ public record StandbyCoordination(ObjectStore store) {
   }
 
   /**
-   * Returns the number of a node, from 1. A node that has lost its disk gets its former one.
+   * Registers a node, and returns its number, starting at 1. Nodes are identified by name, so a
+   * node that has restarted or has lost its disk receives its previous number.
    *
-   * @throws IllegalStateException if other nodes have all numbers
+   * @throws IllegalStateException if all numbers are taken by other nodes
    */
   int announce(Node node, Plan plan) {
     for (var number = 1; number <= plan.nodes(); number++) {
@@ -225,7 +263,7 @@ public record StandbyCoordination(ObjectStore store) {
             + node.name());
   }
 
-  /** The nodes that have announced themselves, in the order of their names. */
+  /** Returns the nodes that have registered with {@link #announce}, sorted by name. */
   List<NewCluster.Directory> nodes(Plan plan) {
     return IntStream.rangeClosed(1, plan.nodes())
         .mapToObj(number -> read("node-" + number, Node.class))
@@ -239,7 +277,7 @@ public record StandbyCoordination(ObjectStore store) {
     store.put(FOLDER + "report-" + number, RecordJson.write(report));
   }
 
-  /** The last report of each node that has made one, in the order of their names. */
+  /** Returns the latest report of each node that has reported, sorted by node name. */
   List<StandbyReport> reports(Plan plan) {
     return IntStream.rangeClosed(1, plan.nodes())
         .mapToObj(number -> read("report-" + number, StandbyReport.class))
@@ -249,9 +287,10 @@ public record StandbyCoordination(ObjectStore store) {
   }
 
   /**
-   * Tells the nodes to go no further. A node first finds a segment, and then looks for this mark.
-   * So whoever sets the mark, and then searches the archive, finds each segment that a node may
-   * still apply.
+   * Tells the nodes not to advance to newer segments of the archive. A node first finds a new
+   * segment, and then checks for the freeze before it applies the segment. A caller that freezes
+   * the nodes and then searches the archive therefore finds every segment that a node may still
+   * apply.
    */
   void freeze() {
     store.create(FOLDER + FROZEN, "{}".getBytes(UTF_8));
@@ -265,7 +304,10 @@ public record StandbyCoordination(ObjectStore store) {
     return store.size(FOLDER + FROZEN).isPresent();
   }
 
-  /** Lets the nodes carry out a decision without loss, although it may have become void. */
+  /**
+   * Allows the nodes to carry out a lossless decision even if the archive cannot confirm that the
+   * former cluster is still shut out, so that the decision may have become void.
+   */
   void waiveConfirmation() {
     store.create(FOLDER + UNCONFIRMED, "{}".getBytes(UTF_8));
   }
@@ -278,19 +320,26 @@ public record StandbyCoordination(ObjectStore store) {
     return read(PROMOTION, Decision.class);
   }
 
-  /** Returns the decision that counts, which may be that of another command. */
+  /**
+   * Stores {@code decision} unless a decision already exists. Returns the stored decision, which
+   * may have been made by another command.
+   */
   Decision decide(Decision decision) {
     var first = createOrRead(PROMOTION, decision, Decision.class);
-    freeze(); // The nodes look for a decision only then, and another command may have thawed them.
+    // Freeze again, because the nodes look for a decision only while they are frozen, and another
+    // command may have thawed them.
+    freeze();
     return first;
   }
 
   /**
-   * Whether a directory may found its peers. Only one run may, because a second one would bring
-   * them back without the votes and writes that they have had since.
+   * Returns true if the directory with the given id may create its peers as founding members of the
+   * new cluster. The first token that is presented for the id wins. Only one copy of a directory
+   * may create the peers, because a second copy would bring back the same peers without the votes
+   * and log entries that they have stored since.
    *
-   * @param token random, and on the directory's disk since just before the first call. A copy or an
-   *     older snapshot of that disk has another one
+   * @param token a random value that was written to the directory's disk just before the first
+   *     call. A copy or snapshot of the disk from before that moment generates a different token
    */
   boolean mayFound(String directory, String token) {
     return createOrRead("founder-" + directory, token, String.class).equals(token);

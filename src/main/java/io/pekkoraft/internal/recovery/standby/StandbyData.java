@@ -25,16 +25,22 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * The event groups of one node of a standby: a base backup, and the segments that were applied to
- * it, in a directory of their own.
+ * The databases of the event groups (the Raft groups that store the entities) on one node of a
+ * standby. They contain a base backup and the archive segments that have been applied to it, and
+ * are stored in a directory of their own. {@link StandbyReplay} decides what to load next. A
+ * <em>cut</em> is the state of all event groups at one position in the archive.
  *
- * <p>A flush after each segment would fill the databases with tiny tables. So there is one each
- * minute, and a note says which cut it has made durable. After a crash, the databases may also have
- * any part of the later writes, which is no state that the cluster ever had. Therefore the note
- * also says how far the writes may have gone. They are puts and deletes, so repeating them in their
- * order mends that, and the data counts as consistent again when it has passed that point.
+ * <p>Flushing after every segment would fill the databases with tiny table files. They are
+ * therefore flushed once a minute, and a small file, the <em>note</em>, records the cut that is
+ * durable. After a crash, the databases may also contain any part of the later writes, which is a
+ * state that the cluster never had. The note therefore also records how far the writes may have
+ * gone. All writes are puts and deletes, so applying them again in order repairs the state.
  *
- * <p>The methods block. Not thread-safe.
+ * <p>For example, suppose that the note records segment 10 as durable and segment 15 as the limit
+ * of the writes. After a crash, the replay resumes with segment 11, and the data counts as
+ * consistent again once segment 15 has been applied.
+ *
+ * <p>The methods block. This class is not thread-safe.
  */
 final class StandbyData implements AutoCloseable {
   private static final String NOTE = "note";
@@ -45,28 +51,36 @@ final class StandbyData implements AutoCloseable {
   private final StagedGroups staged;
   private final GroupRewrite rewrite;
 
-  /** As it is on the disk. */
+  /** The note as it is currently stored on disk. */
   private Note note;
 
   private ArchiveCut cut;
 
-  /** The databases have no write beyond this. */
+  /**
+   * An upper bound for the writes: the databases contain no write beyond this cut. After a crash,
+   * this cut may be ahead of {@code cut}.
+   */
   private ArchiveCut written;
 
   /**
-   * The event groups that a node has.
+   * The event groups that a node holds.
    *
-   * @param count of all groups of the new cluster
+   * @param count the total number of event groups of the new cluster
+   * @param own the numbers of the groups that have a replica on this node
    */
   record Groups(int count, SortedSet<Integer> own) {}
 
   /**
+   * The durable record of how far the databases have been loaded.
+   *
    * @param base the folder of the base backup
-   * @param filled how many groups of the base backup are loaded
-   * @param cut the databases have all writes up to here
-   * @param written they have no write beyond this
-   * @param erasedAt the files have no data that the cluster had erased before it archived this
-   *     segment. The base backup was taken after that segment, or the files were rewritten after it
+   * @param filled the number of groups of the base backup that have been loaded, or skipped because
+   *     this node does not need them
+   * @param cut the cut up to which the databases durably contain all writes
+   * @param written the cut beyond which the databases contain no write
+   * @param erasedAt a segment number. The files contain no data that the cluster erased before it
+   *     archived this segment, because either the base backup was taken after that segment or the
+   *     files were rewritten after it
    */
   private record Note(
       Groups groups, String base, int filled, ArchiveCut cut, ArchiveCut written, long erasedAt) {}
@@ -80,13 +94,17 @@ final class StandbyData implements AutoCloseable {
     var directories = new TreeMap<Integer, List<Path>>();
     note.groups().own().forEach(group -> directories.put(group, List.of(path)));
     this.staged = new StagedGroups(files, directories);
-    // The backup of a cluster without the journal has no groups, and nothing to rewrite.
+    // The backup of a cluster without the event store has no event groups and nothing to rewrite.
+    // Use equal, positive group counts in that case.
     var count = Math.max(1, groups().count());
     var formerCount = cut.groups() == 0 ? count : cut.groups();
     this.rewrite = new GroupRewrite(staged, files, formerCount, count, path.resolve(SCRATCH));
   }
 
-  /** Opens what an earlier run has left; empty if that is nothing that can be used. */
+  /**
+   * Opens the data that an earlier run has left in {@code path}. If the note is missing or corrupt,
+   * deletes the directory and returns empty.
+   */
   static Optional<StandbyData> open(StoreFiles files, Path path) {
     Optional<Note> note;
     try {
@@ -105,7 +123,8 @@ final class StandbyData implements AutoCloseable {
     var note = new Note(groups, base.folder(), 0, base.cut(), base.cut(), base.cut().segment());
     var data = new StandbyData(files, path, note);
     try {
-      if (base.cut().groups() == 0) { // A cluster without the journal may get an empty one.
+      // A cluster without an event store may be restored with an empty event store.
+      if (base.cut().groups() == 0) {
         groups.own().forEach(data.staged::create);
       }
       data.save(0, base.cut(), base.cut());
@@ -133,12 +152,14 @@ final class StandbyData implements AutoCloseable {
     return note.groups();
   }
 
-  /** The folder of the base backup. */
+  /** Returns the archive folder of the base backup from which this data was loaded. */
   String base() {
     return note.base();
   }
 
-  /** How far the segments are applied. */
+  /**
+   * Returns the cut up to which segments have been applied. The cut is not necessarily durable yet.
+   */
   ArchiveCut cut() {
     return cut;
   }
@@ -147,12 +168,19 @@ final class StandbyData implements AutoCloseable {
     return note.filled() == cut.groups();
   }
 
-  /** Whether the databases have exactly the state of {@link #cut}. */
+  /**
+   * Returns true if the databases contain exactly the state at {@link #cut}. That is not the case
+   * while the base backup is being loaded, or while the writes from before a crash are being
+   * applied again.
+   */
   boolean isConsistent() {
     return isFilled() && cut.includes(written);
   }
 
-  /** Whether no further segment can give the databases the state of a cut. */
+  /**
+   * Returns true if applying further segments cannot bring the databases to exactly the state at
+   * {@code goal}, for example because they may already contain later writes.
+   */
   boolean isBeyond(ArchiveCut goal) {
     return !goal.includes(written) || cut.endsLike(goal) && !cut.equals(goal);
   }
@@ -176,11 +204,15 @@ final class StandbyData implements AutoCloseable {
   }
 
   /**
-   * @param goal the note lets the writes go up to here, so that not each segment needs a new one
+   * Applies one archive segment to the databases. Before writing, this method ensures that the
+   * limit of the writes in the note covers the segment.
+   *
+   * @param goal the cut toward which the replay is advancing. If the limit must be raised, it is
+   *     raised to this cut, so that the note does not have to be rewritten for every segment
    */
   void apply(ArchiveTail.Step step, ArchiveCut goal) {
     if (step.cut().segment() < note.erasedAt()) {
-      saveErasedAt(0); // The archive uses the numbers of its segments again.
+      saveErasedAt(0); // Forget the last erasure, because the archive is reusing segment numbers.
     }
     if (!note.written().includes(step.cut())) {
       save(note.filled(), note.cut(), written.with(step.cut()).with(goal));
@@ -190,7 +222,7 @@ final class StandbyData implements AutoCloseable {
     cut = step.cut();
   }
 
-  /** Makes the segments so far durable. */
+  /** Makes the segments that have been applied so far durable. */
   void flush() {
     if (!note.cut().equals(cut) || !note.written().equals(written)) {
       staged.flush();
@@ -198,21 +230,28 @@ final class StandbyData implements AutoCloseable {
     }
   }
 
-  /** Whether the files lack the data of a {@code ctl erase} that ran at this segment. */
+  /**
+   * Returns true if the files no longer contain the data removed by a {@code ctl erase} that ran
+   * when {@code segment} was the newest segment of the archive.
+   */
   boolean hasErased(long segment) {
     return segment < note.erasedAt();
   }
 
   /**
-   * Records that the files were rewritten after a segment was applied. It flushes first, because a
-   * restart would otherwise repeat earlier segments, and so write the erased data again.
+   * Records that the files were rewritten, without deleted data, after {@code segment} had been
+   * applied. The databases are flushed first, because a restart would otherwise apply earlier
+   * segments again, which would write the erased data back.
    */
   void onRewritten(long segment) {
     flush();
     saveErasedAt(segment);
   }
 
-  /** The databases; none while the base backup is being loaded. */
+  /**
+   * Returns the databases of this node's groups, or an empty list while the base backup is being
+   * loaded.
+   */
   List<NewStore> stores() {
     return groups().own().stream()
         .filter(group -> isFilled())
@@ -220,12 +259,19 @@ final class StandbyData implements AutoCloseable {
         .toList();
   }
 
-  /** See {@link GroupRewrite#offsetBound}. */
+  /**
+   * Returns an upper bound for the offsets that the former cluster can have assigned in these
+   * groups by {@code time}; see {@link GroupRewrite#offsetBound}.
+   */
   long offsetBound(Instant time) {
     return rewrite.offsetBound(EpochMicros.of(time));
   }
 
-  /** Durably gives the groups their last writes, which are equal on all nodes. Repeatable. */
+  /**
+   * Durably applies the last changes that the groups need before they become part of the new
+   * cluster, including the lower limit for new offsets. These changes are identical on all nodes.
+   * The method can be repeated after a crash.
+   */
   void finish(long highestOffset, Instant time) {
     rewrite.finish();
     groups().own().forEach(it -> staged.raiseCeiling(it, highestOffset, EpochMicros.of(time)));
@@ -233,7 +279,10 @@ final class StandbyData implements AutoCloseable {
     flush();
   }
 
-  /** Makes the databases replicas of the new cluster, by renames. Repeatable. */
+  /**
+   * Turns the databases into replicas of the new cluster, and moves them into {@code dataDirectory}
+   * by renaming them. The method can be repeated after a crash.
+   */
   void adopt(NewCluster cluster, String directoryId, Path dataDirectory) {
     for (var number : groups().own()) {
       var group = cluster.eventGroup(number);
@@ -242,7 +291,10 @@ final class StandbyData implements AutoCloseable {
     }
   }
 
-  /** The note goes first, so that a crash leaves nothing that looks complete. */
+  /**
+   * Closes and deletes the data. The note is deleted first, so that a crash cannot leave partial
+   * data that appears to be complete.
+   */
   void delete() {
     close();
     files.delete(path.resolve(NOTE));
@@ -250,7 +302,7 @@ final class StandbyData implements AutoCloseable {
     files.delete(path);
   }
 
-  /** Writes since the last {@link #flush} may be lost. */
+  /** Closes the databases. Writes since the last {@link #flush} may be lost. */
   @Override
   public void close() {
     staged.close();

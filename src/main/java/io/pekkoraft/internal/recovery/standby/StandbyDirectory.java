@@ -28,24 +28,30 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of one node of a standby. Until it is finished, all lies in a subdirectory
- * whose existence keeps a node from starting.
+ * Manages the files in the data directory that one {@link Standby} node restores, either for a
+ * standby (a continuous restore from the archive) or for an ordinary restore.
+ *
+ * <p>A node must not start on a partially restored directory. Until the directory is finished, the
+ * restored data is therefore kept in the subdirectory {@code unfinished-restore}, whose existence
+ * prevents a node from starting. Finishing has two stages. {@link #prepare} writes the content of
+ * the future data directory into {@code result}, after which only renames remain. {@link #publish}
+ * then moves that content into place and deletes the subdirectory.
  *
  * <pre>
- *   unfinished-restore/standby        the note of this class
+ *   unfinished-restore/standby        the note, which records the state of this class
  *   unfinished-restore/source         the id of the archived cluster
- *   unfinished-restore/current, next  see {@link StandbyReplay}
- *   unfinished-restore/snapshots-ID/  copies of the snapshots of plain groups and machine groups
+ *   unfinished-restore/current, next  the databases; see {@link StandbyReplay}
+ *   unfinished-restore/snapshots-ID/  copies of the snapshots of the application's groups
  *   unfinished-restore/result/        the future content of the data directory
  *   unfinished-restore/rehearsal/     see {@link #rehearse}
  *   unfinished-restore/coordination/  only in the first directory of a {@link LocalRestore}
- *   promoted-by                       tells a later run whether the promotion was abandoned
+ *   promoted-by                       lets a later run check whether the promotion is void
  *   restored-with                     see {@link Restored}
- *   restored-from                     the archive, or the run of a local restore; written last
+ *   restored-from                     the archive, or the id of a local restore; written last
  * </pre>
  *
- * <p>Each method can be repeated after a crash. They block, and throw an {@link
- * UncheckedIOException} if the disk fails. Not thread-safe.
+ * <p>Each method can be repeated after a crash. The methods block, and throw an {@link
+ * UncheckedIOException} if the disk fails. This class is not thread-safe.
  */
 final class StandbyDirectory implements AutoCloseable {
   private static final String NOTE = "standby";
@@ -81,12 +87,17 @@ final class StandbyDirectory implements AutoCloseable {
   private Note note;
 
   /**
-   * @param id of the data directory. An emptied directory draws another one
-   * @param snapshotsIn the subdirectory that has the snapshots
-   * @param token see {@link StandbyCoordination#mayFound}
-   * @param isPrepared whether the result only lacks renames
-   * @param run see {@link Standby.Options#run}
-   * @param cluster the id of the cluster for which the result is prepared; empty in version 0.3.0
+   * The durable state of an unfinished directory.
+   *
+   * @param id the id of the data directory. A directory that has been emptied generates a new id
+   * @param snapshotsIn the name of the subdirectory that contains the local copies of the snapshots
+   * @param token the random value with which this directory asks to become a founding member; see
+   *     {@link StandbyCoordination#mayFound}
+   * @param isPrepared true if only renames remain to finish the directory
+   * @param run the id of the {@link LocalRestore} to which the directory belongs, if any; see
+   *     {@link Standby.Options#run}
+   * @param cluster the id of the cluster for which the result has been prepared. Empty before the
+   *     result is prepared, and in a note written by version 0.3.0
    */
   private record Note(
       String id,
@@ -116,15 +127,16 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Describes the restore that has finished a directory, if its node ran its own command.
+   * Describes the restore that has finished a directory, so that a repeated command can check that
+   * it requests the same data. It is stored only if the node ran its own restore command.
    *
-   * @param source see {@link StandbyCoordination.Plan#source}
-   * @param options see {@link StandbyCoordination.Plan#options}
-   * @param time of the restored data
+   * @param source the id of the archived cluster; see {@link StandbyCoordination.Plan#source}
+   * @param options the options of the command; see {@link StandbyCoordination.Plan#options}
+   * @param time the time as of which the data was restored
    */
   record Restored(long source, String options, Instant time) {}
 
-  /** How far one restore or standby has got with a directory. */
+  /** The progress that a particular restore or standby has made in a directory. */
   enum State {
     EMPTY,
     UNFINISHED,
@@ -136,10 +148,12 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Locks the directory, unless it is finished.
+   * Opens and locks the directory, and creates it if necessary. If an earlier run has finished the
+   * directory, it is not locked, and only leftover temporary files are deleted.
    *
-   * @param run see {@link Standby.Options#run}
-   * @throws BackupException if the directory has other data, or another process uses it
+   * @param run the id of the {@link LocalRestore} that uses the directory, if any; see {@link
+   *     Standby.Options#run}
+   * @throws BackupException if the directory contains other data, or another process is using it
    */
   StandbyDirectory(
       Path directory,
@@ -160,7 +174,8 @@ final class StandbyDirectory implements AutoCloseable {
       } else {
         DataDirectory.create(staged);
         lock = DirectoryLock.take(staged).orElseThrow(() -> refusal(path, IN_USE));
-        // Another process may have used the directory before this one got the lock.
+        // Check again, because another process may have used the directory before this process
+        // acquired the lock.
         inspect(path, archive, run);
         save(noteFile.read().orElse(note));
       }
@@ -181,16 +196,20 @@ final class StandbyDirectory implements AutoCloseable {
     return new ChecksummedFile(path.resolve(RESTORED_FROM));
   }
 
-  /** The place for the coordination of a {@link LocalRestore}. {@link #publish} deletes it. */
+  /**
+   * Returns the path at which a {@link LocalRestore} whose first directory is {@code path} stores
+   * its {@link StandbyCoordination} objects. {@link #publish} deletes those objects.
+   */
   static Path coordinationIn(Path path) {
     return path.resolve(DataDirectory.UNFINISHED_RESTORE).resolve(COORDINATION);
   }
 
   /**
-   * The unfinished run of a {@link LocalRestore} that has this as its first directory.
+   * Returns the id of the unfinished {@link LocalRestore} whose first directory is {@code path}, or
+   * empty if there is no such restore.
    *
-   * @param coordination the one in {@link #coordinationIn} this directory
-   * @throws BackupException if a restore has finished the directory
+   * @param coordination the objects that are stored at {@link #coordinationIn} for this directory
+   * @throws BackupException if a restore has already finished the directory
    */
   static Optional<String> runIn(Path path, StandbyCoordination coordination) {
     try {
@@ -201,9 +220,11 @@ final class StandbyDirectory implements AutoCloseable {
       if (mark.isEmpty()) {
         return noteIn(path).read().flatMap(Note::run);
       } else if (Files.isDirectory(coordinationIn(path)) && coordination.plan().isPresent()) {
-        return mark; // A crash has interrupted the last cleanup, which the same command repeats.
+        // A crash interrupted the final cleanup. Repeating the same command completes it.
+        return mark;
       }
-      // Without the plan, no command can resume. The remaining files would only block the node.
+      // Delete any leftover temporary files. No command can resume without the plan, and the files
+      // would prevent the node from starting.
       deleteStaged(path);
       throw new BackupException(BackupException.Reason.REFUSED, "[" + path + "] " + RESTORED);
     } catch (IOException e) {
@@ -212,9 +233,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Checks that a restore or a standby may use a directory. Changes nothing.
+   * Checks that a restore or a standby may use a directory, and returns how far it has progressed
+   * there. Does not change anything.
    *
-   * @throws BackupException if the directory has other data
+   * @throws BackupException if the directory contains other data
    */
   static State inspect(Path path, ObjectStore archive, Optional<String> run) {
     try {
@@ -240,7 +262,11 @@ final class StandbyDirectory implements AutoCloseable {
     return run.orElseGet(archive::absoluteLocation);
   }
 
-  /** A crash may have come just before the first note. */
+  /**
+   * Throws unless the directory is empty and separate from the archive. The lock file and a
+   * partially written note are allowed, because an earlier run may have crashed just before it
+   * stored its first note.
+   */
   private static void requireEmpty(Path path, ObjectStore archive) throws IOException {
     if (archive instanceof DirectoryStore store && store.overlaps(path.toString())) {
       throw refusal(path, "and the archive must be separate directories.");
@@ -271,8 +297,8 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Whether an earlier run has finished it. Then only {@link #takeover} and {@link #restored} may
-   * be called.
+   * Returns true if an earlier run has finished this directory. In that case, only {@link
+   * #takeover} and {@link #restored} may be called.
    */
   boolean isFinished() {
     return isFinished;
@@ -283,9 +309,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Binds this directory to one archived cluster, so that no promotion takes the data of another.
+   * Binds this directory to one archived cluster, so that a promotion cannot use data that was
+   * loaded from a different cluster.
    *
-   * @throws IllegalStateException if it has followed another one
+   * @throws IllegalStateException if the directory is already bound to another cluster
    */
   void requireSource(long cluster) {
     var file = NodeFile.in(staged.toString(), SOURCE, Long.class);
@@ -304,18 +331,21 @@ final class StandbyDirectory implements AutoCloseable {
         });
   }
 
-  /** Where the {@link StandbyReplay} keeps its data. */
+  /** Returns the subdirectory in which the {@link StandbyReplay} keeps its databases. */
   Path staged() {
     return staged;
   }
 
-  // Snapshots.
+  // Local copies of the snapshots of the groups that run an application's state machine.
 
   Optional<SavedSnapshots> snapshots() {
     return note.snapshots();
   }
 
-  /** Replaces the local snapshots by copies from the archive, unless they are these. */
+  /**
+   * Replaces the local snapshots with copies of {@code snapshots} from the archive, unless the
+   * directory already has exactly these snapshots.
+   */
   void keep(SavedSnapshots snapshots) {
     onDisk(
         () -> {
@@ -331,10 +361,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Verifies the local snapshots. Corrupt ones are forgotten, so that {@link #keep} copies them
-   * again.
+   * Verifies the local snapshots. If any snapshot is corrupt or missing, all local snapshots are
+   * removed from the note, so that {@link #keep} copies them again.
    *
-   * @return the damage; empty if the snapshots are intact
+   * @return a description of the problem, or empty if the snapshots are intact
    */
   Optional<String> discardDamagedSnapshots() {
     try {
@@ -366,12 +396,13 @@ final class StandbyDirectory implements AutoCloseable {
     }
   }
 
-  // Finishing.
+  // Preparing and publishing the data directory.
 
   /**
-   * Writes the peers of a small cluster, and deletes them. The first time, that takes seconds to
-   * load the classes of Pekko, which {@link #prepare} is then spared. It may run on another thread
-   * than the other methods, but must end before {@link #publish} and {@link #discard}.
+   * Warms up the JVM by writing the peers of a small dummy cluster and deleting them again. The
+   * first time that peers are written, loading Pekko's classes takes several seconds, and this
+   * method spares {@link #prepare} that delay. It may run on a different thread than the other
+   * methods, but must complete before {@link #publish} or {@link #discard} is called.
    */
   void rehearse(Instant now) {
     var id = randomId();
@@ -406,9 +437,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Keeps a directory out of a cluster other than the one whose ids it has already got.
+   * Prevents a directory that has been prepared with the ids of one cluster from becoming part of a
+   * different cluster.
    *
-   * @throws IllegalStateException if the directory is prepared for another cluster
+   * @throws IllegalStateException if the directory has been prepared for another cluster
    */
   void requirePreparedOnlyFor(NewCluster cluster) {
     if (note.cluster().filter(id -> !id.equals(cluster.id())).isPresent()) {
@@ -420,7 +452,11 @@ final class StandbyDirectory implements AutoCloseable {
     }
   }
 
-  /** Does all that is needed before the renames. The data must be at the cut of the decision. */
+  /**
+   * Finishes the databases and writes the Raft peers of the new cluster into {@code result}, so
+   * that only the renames in {@link #adopt} and {@link #publish} remain. {@code data} must be at
+   * exactly the archive position that the decision specifies.
+   */
   void prepare(StandbyCoordination.Decision decision, StandbyData data) {
     data.finish(decision.highestOffset(), decision.cluster().time());
     var copies =
@@ -435,8 +471,9 @@ final class StandbyDirectory implements AutoCloseable {
   /**
    * Moves the databases into the prepared result.
    *
-   * @param data empty if it was found damaged after a restart
-   * @throws IllegalStateException if the result would lack its event groups
+   * @param data the databases, or empty if they were found to be corrupt after a restart
+   * @throws IllegalStateException if {@code data} is empty although this directory must hold event
+   *     groups
    */
   void adopt(NewCluster cluster, Optional<StandbyData> data) {
     if (data.isPresent()) {
@@ -451,8 +488,10 @@ final class StandbyDirectory implements AutoCloseable {
   }
 
   /**
-   * Prepares a directory that is not part of the new cluster. It gets that cluster's placement
-   * table, so that its node can only join, and never founds an empty store beside it.
+   * Prepares a directory that is not a founding member of the new cluster. The directory receives a
+   * new id and the cluster's placement table (which assigns replicas to data directories), but no
+   * peers. With that table, its node can only join the new cluster, and cannot bootstrap a
+   * separate, empty store.
    */
   void prepareWithoutData(NewCluster cluster) {
     var other = Note.first(note.run());
@@ -463,7 +502,10 @@ final class StandbyDirectory implements AutoCloseable {
         });
   }
 
-  /** Whether a decision has begun to change the data, which then can't follow the archive. */
+  /**
+   * Returns true if this directory has started to carry out a promotion. The data may have been
+   * changed for the new cluster, so it can no longer follow the archive.
+   */
   boolean hasBegunToFinish() {
     return note.token().isPresent() || note.isPrepared();
   }
@@ -472,17 +514,23 @@ final class StandbyDirectory implements AutoCloseable {
     return NodeFile.in(path.toString(), "promoted-by", ArchivedStops.Takeover.class);
   }
 
-  /** Call it before {@link #publish}. */
+  /**
+   * Records the promotion that finishes this directory, so that a later run can check whether the
+   * promotion has become void. Call this method before {@link #publish}.
+   */
   void saveTakeover(ArchivedStops.Takeover takeover) {
     onDisk(() -> takeoverFile().write(takeover));
   }
 
-  /** The promotion that has finished this directory; empty if it is unknown. */
+  /**
+   * Returns the promotion that has finished this directory, or empty if no promotion is recorded or
+   * the record is unreadable.
+   */
   Optional<ArchivedStops.Takeover> takeover() {
     try {
       return takeoverFile().read();
     } catch (IOException e) {
-      return Optional.empty(); // This file must not keep a promoted node from starting.
+      return Optional.empty(); // An unreadable file must not prevent a promoted node from starting.
     }
   }
 
@@ -490,12 +538,15 @@ final class StandbyDirectory implements AutoCloseable {
     return NodeFile.in(path.toString(), "restored-with", Restored.class);
   }
 
-  /** Call it before {@link #publish}. */
+  /** Records the restore that finishes this directory. Call this method before {@link #publish}. */
   void saveRestored(Restored restored) {
     onDisk(() -> restoredFile().write(restored));
   }
 
-  /** Empty if a promotion, a {@link LocalRestore} or version 0.3.0 has finished this directory. */
+  /**
+   * Returns the description of the restore that has finished this directory. Returns empty if the
+   * directory was finished by a promotion, by a {@link LocalRestore} or by version 0.3.0.
+   */
   Optional<Restored> restored() {
     try {
       return restoredFile().read();
@@ -504,7 +555,10 @@ final class StandbyDirectory implements AutoCloseable {
     }
   }
 
-  /** Moves the result into the data directory. The databases must be closed. */
+  /**
+   * Moves the prepared result into the data directory, releases the lock and deletes the temporary
+   * files, so that a node can start. The databases must be closed.
+   */
   void publish() {
     onDisk(
         () -> {
@@ -518,11 +572,14 @@ final class StandbyDirectory implements AutoCloseable {
         });
   }
 
-  /** Deletes all that is not published. The databases must be closed. */
+  /**
+   * Deletes all files that have not been published, and releases the lock. The databases must be
+   * closed.
+   */
   void discard() {
     onDisk(
         () -> {
-          // The note goes first, so that no later run resumes from a part of the files.
+          // Delete the note first, so that a later run cannot resume from partially deleted files.
           Files.deleteIfExists(noteFile.file().path());
           DataDirectory.sync(staged);
           close();

@@ -15,20 +15,30 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes deleted data from the files of a standby within the deadline, as a running node does for
- * its replicas. A database is rewritten when its erasure mark is half as old as the deadline, or at
- * once after a {@link #request}. That takes long, so it runs beside the replay, for one database at
- * a time. Not thread-safe.
+ * Removes deleted data from the database files of a standby node within the deadline {@code
+ * eraseWithin}, as a running node does for its replicas. A deletion only hides data in RocksDB, and
+ * the bytes remain on disk until the files are rewritten. Without this class, a standby could keep
+ * personal data long after the cluster has erased it.
+ *
+ * <p>Each database has an <em>erasure mark</em>, which is the time of its oldest deletion whose
+ * data may still be in the files. A database is rewritten when the age of that mark reaches half of
+ * the deadline, or as soon as possible after a {@link #request}. A rewrite takes a long time, so it
+ * runs in the background while archive segments are being applied, for one database at a time.
+ *
+ * <p>This class is not thread-safe.
  */
 final class StandbyErasure {
-  /** A mark that is further in the future has an unknown age. */
+  /**
+   * The tolerated clock skew. If a database's erasure mark (the time of its oldest unerased
+   * deletion) is further in the future than this, the age of the deletion is considered unknown.
+   */
   private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
 
   private final Duration eraseWithin;
   private final SystemClock clock;
   private final Executor compactions;
 
-  /** Since the last rewrite of each database has begun. */
+  /** For each database, the time since its last rewrite started. */
   private final Map<NewStore, Stopwatch> sinceRewrite = new HashMap<>();
 
   private @Nullable NewStore rewritten;
@@ -37,7 +47,9 @@ final class StandbyErasure {
   private Optional<Request> request = Optional.empty();
 
   /**
-   * @param waiting those of the databases whose rewrite has not begun
+   * A pending request to rewrite the databases in {@code stores}.
+   *
+   * @param waiting the databases in {@code stores} whose rewrite has not started yet
    */
   private record Request(List<NewStore> stores, List<NewStore> waiting, Runnable onDone) {}
 
@@ -47,20 +59,24 @@ final class StandbyErasure {
     this.compactions = compactions;
   }
 
-  /** Whether what was deleted at a time must be gone by now. */
+  /**
+   * Returns true if the deadline for erasing data that was deleted at {@code deletedAt} has passed.
+   */
   boolean isOverdue(Instant deletedAt) {
     return Stopwatch.wallTime(clock).isAfter(deletedAt.plus(eraseWithin));
   }
 
-  /** Whether the files of a database may have deleted data. */
+  /** Returns true if the files of a database may still contain deleted data. */
   static boolean hasDeletions(NewStore store) {
     return store.stored().erasureMark().isPresent();
   }
 
   /**
-   * Has all data that is deleted by now removed from some databases, whatever its age.
+   * Requests that all data deleted so far be removed from the files of the given databases,
+   * regardless of the age of the deletions.
    *
-   * @param onDone runs in {@link #advance}, unless one of the databases is closed before
+   * @param onDone is run by {@link #advance} when all rewrites have finished. It is not run if one
+   *     of the databases is closed before then
    */
   void request(List<NewStore> stores, Runnable onDone) {
     request = Optional.of(new Request(stores, new ArrayList<>(stores), onDone));
@@ -71,9 +87,11 @@ final class StandbyErasure {
   }
 
   /**
-   * Begins the next rewrite that is due, and throws the failure of the last one.
+   * Starts the next rewrite that is due, unless a rewrite is still running. If the previous rewrite
+   * has failed, this method throws its exception.
    *
-   * @param stores all open databases. Closing one ends its rewrite, which is no failure
+   * @param stores all open databases. Closing a database aborts its rewrite, which does not count
+   *     as a failure
    */
   void advance(List<NewStore> stores) {
     sinceRewrite.keySet().retainAll(stores);
@@ -94,7 +112,10 @@ final class StandbyErasure {
     }
   }
 
-  /** Completes the request if none of its databases is left. No rewrite may be running. */
+  /**
+   * Returns the next database to rewrite for the pending request. If no database remains, completes
+   * the request and returns empty. This method must not be called while a rewrite is running.
+   */
   private Optional<NewStore> nextRequested() {
     if (request.isEmpty()) {
       return Optional.empty();
@@ -110,8 +131,14 @@ final class StandbyErasure {
   }
 
   /**
-   * Deletions that have waited for a projection arrive at half time, and those of an unknown age
-   * are due at once. Rewrites for those keep a distance, or they would follow each other.
+   * Returns true if a database must be rewritten now, which is normally the case when its oldest
+   * unerased deletion is half as old as the deadline.
+   *
+   * <p>Two kinds of deletions are due as soon as they arrive: deletions of events that were
+   * retained for a projection can already be half as old as the deadline, and deletions of unknown
+   * age are due immediately. To prevent these deletions from causing continuous rewrites, the
+   * rewrites of a database are spaced one eighth of the deadline apart. The spacing does not apply
+   * once a deletion has reached five eighths of the deadline.
    */
   private boolean isDue(NewStore store) {
     var mark = store.stored().erasureMark();

@@ -20,28 +20,38 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Brings the data of one node to a cut of the archive, in steps.
+ * Advances the databases of one {@link Standby} node, step by step, to a <em>cut</em> of the
+ * archive. The archive is the continuous backup, which consists of base backups and of segments
+ * with the later writes. A cut is the state of the event store at one position in the archive.
  *
- * <p>Normally it applies the next segment to the <em>current</em> data. If the archive does not
- * continue that, because it has a gap or has expired, it loads a base backup as the <em>next</em>
- * data. The current data stays until the next has caught up, because a large base takes hours, and
- * the archive may be lost meanwhile. The first load works in the same way.
+ * <p>The node has up to two sets of databases, each a {@link StandbyData}. Normally, a step applies
+ * the next segment to the <em>current</em> data. If the archive cannot continue the current data,
+ * because it has a gap or the required segments have expired, a base backup is loaded as the
+ * <em>next</em> data. The current data is kept until the next data has caught up, because loading a
+ * large base backup takes hours and the archive may be lost in the meantime. The initial load works
+ * in the same way, except that there is no current data yet.
  *
- * <p>The methods block. Not thread-safe.
+ * <p>The methods block. This class is not thread-safe.
  */
 final class StandbyReplay implements AutoCloseable {
   private static final String CURRENT = "current";
   private static final String NEXT = "next";
   private static final Duration FLUSH_INTERVAL = Duration.ofMinutes(1);
 
-  /** A base backup that has led nowhere is not downloaded again before that. */
+  /**
+   * The minimum time before a base backup that did not lead to the requested cut is downloaded
+   * again.
+   */
   private static final Duration BASE_PAUSE = Duration.ofHours(1);
 
   private final StoreFiles files;
   private final Path directory;
   private final RestoreSource tail;
 
-  /** The way to the end of a restore; empty for a standby that follows the archive. */
+  /**
+   * The base backup and segment sizes that were planned for a restore with a fixed end, or empty
+   * for a standby that follows the archive.
+   */
   private final Optional<RestoreSource.Route> route;
 
   private final StandbyData.Groups groups;
@@ -49,7 +59,10 @@ final class StandbyReplay implements AutoCloseable {
   private final Stopwatch sinceFlush;
   private final SystemClock clock;
 
-  /** When each base backup was begun, by its folder. */
+  /**
+   * For each base backup that was tried recently, the time since loading it started, keyed by the
+   * backup's folder.
+   */
   private final Map<String, Stopwatch> triedBases = new HashMap<>();
 
   private Optional<StandbyData> current;
@@ -75,14 +88,20 @@ final class StandbyReplay implements AutoCloseable {
     this.next = open(NEXT);
   }
 
-  /** Data of other groups is from a standby that has been replaced. */
+  /**
+   * Opens the data in the subdirectory {@code name}, if there is any. Data with a different set of
+   * event groups was left by a standby that has since been replaced, and is deleted.
+   */
   private Optional<StandbyData> open(String name) {
     var found = StandbyData.open(files, directory.resolve(name));
     found.filter(it -> !it.groups().equals(groups)).ifPresent(StandbyData::delete);
     return found.filter(it -> it.groups().equals(groups));
   }
 
-  /** The data that could be promoted as it is. */
+  /**
+   * Returns the current data if it contains exactly the state at one cut, so that it could be
+   * promoted as it is. Returns empty otherwise.
+   */
   Optional<StandbyData> consistent() {
     return current.filter(StandbyData::isConsistent);
   }
@@ -92,7 +111,10 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * @param isFinal whether the goal is the cut of the new cluster, beyond which no write may lie
+   * Returns true if the current data has reached {@code goal}.
+   *
+   * @param isFinal true if the goal is the cut with which the new cluster starts. In that case, the
+   *     data must also contain no write beyond the goal
    */
   boolean hasReached(ArchiveCut goal, boolean isFinal) {
     return current
@@ -101,9 +123,10 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Loads one group of a base backup, or applies one segment.
+   * Performs one step toward {@code goal}, such as loading one group of a base backup or applying
+   * one segment.
    *
-   * @throws BackupException if the archive can't be read, or does not lead to the goal
+   * @throws BackupException if the archive cannot be read or does not lead to the goal
    */
   void advance(ArchiveCut goal, boolean isFinal, Consumer<BackupProgress> progress) {
     var data = next.or(() -> current).filter(it -> !(isFinal && it.isBeyond(goal)));
@@ -124,7 +147,8 @@ final class StandbyReplay implements AutoCloseable {
           tail,
           part -> progress.accept(route.map(it -> it.withinBase(part.fraction())).orElse(part)));
     } catch (BackupException e) {
-      if (e.reason() == BackupException.Reason.DAMAGED) { // Or it has expired.
+      // The base backup is corrupt or has expired.
+      if (e.reason() == BackupException.Reason.DAMAGED) {
         discardNext();
       }
       throw route.isPresent() ? tail.explain(e, data.base()) : e;
@@ -140,7 +164,9 @@ final class StandbyReplay implements AutoCloseable {
         throw e;
       }
       discardIfOverdue(data);
-      // The segment may yet appear in a replicated bucket, and an older base would need it too.
+      // Switch only to a base backup that starts after the missing or corrupt segment, because an
+      // older base backup would need that segment too. If there is no such backup, fail this step
+      // and keep the data, because the segment may still appear in a replicated bucket.
       beginAgain(goal, data.cut().segment() + 2, () -> e);
       return;
     }
@@ -167,8 +193,9 @@ final class StandbyReplay implements AutoCloseable {
   private void beginAgain(ArchiveCut goal, long firstSegment, Supplier<BackupException> otherwise) {
     triedBases.values().removeIf(since -> since.hasPassed(BASE_PAUSE));
     Predicate<String> isUntried = folder -> !triedBases.containsKey(folder);
-    // The base backup of the route comes first. A later one may have the same offset, but be the
-    // damaged one that the operator avoids by choosing this time.
+    // Prefer the base backup that was planned for the restore. A later base backup may have the
+    // same offset, but may be the corrupt backup that the operator is avoiding by choosing this
+    // time.
     var base =
         route
             .flatMap(it -> tail.baseFor(goal, firstSegment, isUntried.and(it.base()::equals)))
@@ -179,7 +206,10 @@ final class StandbyReplay implements AutoCloseable {
     next = Optional.of(StandbyData.begin(files, directory.resolve(NEXT), groups, base));
   }
 
-  /** After a crash in between, the next data is complete, and this is repeated. */
+  /**
+   * Replaces the current data with the next data. If the process crashes before the rename, the
+   * next data is still complete, and the switch is repeated after the restart.
+   */
   private void switchToNext() {
     next.orElseThrow().flush();
     next.get().close();
@@ -198,7 +228,10 @@ final class StandbyReplay implements AutoCloseable {
     }
   }
 
-  /** Removes deleted data whose deadline is near. It opens all databases, but needs no archive. */
+  /**
+   * Removes deleted data from the files when its erasure deadline approaches. This method opens all
+   * databases, but does not access the archive.
+   */
   void eraseIfDue() {
     if (next.isPresent()) {
       current.ifPresent(this::discardIfOverdue);
@@ -207,13 +240,14 @@ final class StandbyReplay implements AutoCloseable {
   }
 
   /**
-   * Advances the removal of the data that {@code ctl erase} has removed from the cluster. Only a
-   * rewrite that begins after the deletions are applied removes that data. The next data is left
-   * alone until it has become the current one, because it is never promoted before.
+   * Advances the removal of the data that {@code ctl erase} has removed from the files of the
+   * archived cluster. Only a rewrite of the files that starts after the deletions have been applied
+   * removes that data. The next data is not rewritten for this purpose until it has become the
+   * current data, because it cannot be promoted before then.
    *
-   * @param segment the newest segment when that command ran
-   * @param isFinal whether the data has reached the cut of the new cluster
-   * @return whether the current data no longer has the erased data
+   * @param segment the number of the newest archive segment at the time when {@code ctl erase} ran
+   * @param isFinal true if the data has reached the cut with which the new cluster starts
+   * @return true if the current data is consistent and no longer contains the erased data
    */
   boolean erase(long segment, boolean isFinal) {
     var data = consistent().orElse(null);
@@ -229,12 +263,19 @@ final class StandbyReplay implements AutoCloseable {
         || isFinal && data.stores().stream().noneMatch(StandbyErasure::hasDeletions);
   }
 
-  /** All open databases, of the current and the next data. */
+  /**
+   * Returns the databases of both the current and the next data, and opens them if necessary. Data
+   * whose base backup is still being loaded is omitted.
+   */
   List<NewStore> stores() {
     return all().flatMap(data -> data.stores().stream()).toList();
   }
 
-  /** Data that the archive does not continue never learns of the later deletions. */
+  /**
+   * Deletes {@code data} if its cut is older than the erasure deadline. This method is called for
+   * data that the archive cannot continue. Such data never receives later deletions, so it could
+   * contain data that must already have been erased.
+   */
   private void discardIfOverdue(StandbyData data) {
     if (!erasure.isOverdue(data.cut().time())) {
       return;
@@ -246,14 +287,20 @@ final class StandbyReplay implements AutoCloseable {
     }
   }
 
-  /** Whether the archive, as of its last refresh, leads at least to the current data. */
+  /**
+   * Returns true if the archive, as of its last refresh, can restore a state that is at least as
+   * new as the current data.
+   */
   boolean canLoadAgain() {
     var end = tail.end();
     return current.filter(it -> it.cut().offset() > end.offset()).isEmpty()
         && tail.baseFor(end, 0, folder -> true).isPresent();
   }
 
-  /** After damage on this node's disk. */
+  /**
+   * Deletes the current and the next data, so that loading starts again from a base backup. This
+   * method is called after corruption has been found on this node's disk.
+   */
   void discardAll() {
     discardNext();
     discardCurrent();
@@ -278,7 +325,7 @@ final class StandbyReplay implements AutoCloseable {
     all().forEach(StandbyData::flush);
   }
 
-  /** Writes since the last {@link #flush} may be lost. */
+  /** Closes all databases. Writes since the last {@link #flush} may be lost. */
   @Override
   public void close() {
     all().forEach(StandbyData::close);

@@ -7,16 +7,20 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * What a node of a standby tells the operator's commands.
+ * The status that one node of a standby (a continuous restore from a cluster's archive)
+ * periodically stores in the {@link StandbyCoordination}. {@link StandbyStatus} shows the reports
+ * to the operator, and {@link Promotion} uses them to choose the data and the founding nodes of the
+ * new cluster.
  *
- * @param directory the id of its data directory
- * @param groups the numbers of the event groups that it is to have
- * @param data the state that it could be promoted with even if the archive were lost
- * @param offsetBound the former cluster has assigned no higher offset in these groups, as long as
- *     this report is recent
- * @param isFrozen whether it has seen that a promotion is under way, and keeps {@code data} as it
- *     is
- * @param time by the node's wall clock
+ * @param directory the id of the node's data directory
+ * @param groups the numbers of the event groups that are assigned to the node
+ * @param data the state with which the node could be promoted even if the archive were lost, or
+ *     empty if the node has no complete state
+ * @param offsetBound an upper bound for the offsets that the archived cluster has assigned in these
+ *     groups. The bound holds as long as this report is recent
+ * @param isFrozen true if the node has seen that a promotion is in progress, and therefore keeps
+ *     {@code data} unchanged
+ * @param time the time of the report, according to the node's wall clock
  */
 record StandbyReport(
     StandbyCoordination.Node node,
@@ -29,16 +33,16 @@ record StandbyReport(
     Optional<String> problem,
     Instant time) {
 
-  /** A node that has not reported for this long counts as lost. */
+  /** The time without a report after which a node is considered lost. */
   static final Duration SILENCE = Duration.ofMinutes(1);
 
   enum State {
-    /** For the archive's first base backup, or for the other nodes. */
+    /** The node is waiting for the archive's first base backup, or for the other nodes to start. */
     WAITING,
-    /** A base backup, and the segments after it. */
+    /** The node is loading a base backup and the archive segments that follow it. */
     LOADING,
     FOLLOWING,
-    /** It can't go on, because of its problem. */
+    /** The node cannot continue, for the reason given in the report's {@code problem}. */
     STALLED,
     PROMOTED
   }
@@ -51,7 +55,10 @@ record StandbyReport(
     return time.plus(SILENCE).isAfter(now);
   }
 
-  /** Whether this differs in more than the usual progress. */
+  /**
+   * Returns true if this report differs from {@code before} in more than routine progress, so that
+   * it should be reported immediately.
+   */
   boolean isNewsAfter(StandbyReport before) {
     return state != before.state
         || isFrozen != before.isFrozen

@@ -9,8 +9,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Tells the operator how one node of a standby is doing: in its terminal, and in the {@link
- * StandbyCoordination}. It passes each change on at once, and the usual progress now and then.
+ * Reports the status of one {@link Standby} node, both as lines in the node's terminal and as a
+ * {@link StandbyReport} in the {@link StandbyCoordination}, where the operator's commands read it.
+ * A change of state or a new problem is reported immediately. Routine progress is stored every 10
+ * seconds and printed once a minute.
  */
 final class StandbyReporter {
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
@@ -34,13 +36,20 @@ final class StandbyReporter {
     this.sincePrint = new Stopwatch(environment.clock());
   }
 
-  /** Until it has its number, a node only prints. */
+  /**
+   * Sets the number under which this node stores its reports. Until this method is called, reports
+   * are only printed.
+   */
   void announce(int ownNumber) {
     number = OptionalInt.of(ownNumber);
   }
 
   /**
-   * @param offsetBound asked only if the report is stored, because it reads the databases
+   * Prints and stores the report, each only if the report contains a significant change or the
+   * respective interval has elapsed.
+   *
+   * @param offsetBound computes {@link StandbyReport#offsetBound}. It is called only if the report
+   *     is stored, because it reads the databases
    */
   void report(StandbyReport report, LongSupplier offsetBound) {
     if (printed.map(report::isNewsAfter).orElse(true) || sincePrint.hasPassed(PRINT_INTERVAL)) {

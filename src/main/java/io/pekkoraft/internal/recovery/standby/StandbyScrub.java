@@ -11,12 +11,14 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Verifies the checksums of a standby's files. A standby writes its tables and may not read them
- * for months, so without this class a flipped bit would be found only by the promoted cluster, when
- * the archive may be gone.
+ * Periodically verifies the checksums of the RocksDB table files of a {@link Standby} node (a
+ * continuous restore from the archive). A standby may not read a table file for months after
+ * writing it. Without this class, a flipped bit would be found only after the standby has been
+ * promoted to a cluster, when the archive from which the data could be loaded again may no longer
+ * exist.
  *
- * <p>The methods block, and throw {@link StorageEngine.Damaged} for a corrupt file. Not
- * thread-safe.
+ * <p>A <em>pass</em> verifies every table file once, at a limited rate. The methods block, and
+ * throw {@link StorageEngine.Damaged} if a file is corrupt. This class is not thread-safe.
  */
 final class StandbyScrub {
   /** The time from the end of one pass to the start of the next. */
@@ -24,7 +26,10 @@ final class StandbyScrub {
 
   private static final long BYTES_PER_SECOND = 16 << 20;
 
-  /** Limits the last pass, because no cluster accepts writes while it runs. */
+  /**
+   * The time limit for the last pass, which runs during the promotion. The limit is short, because
+   * neither the former nor the new cluster accepts writes while that pass runs.
+   */
   private static final Duration LAST_PASS_LIMIT = Duration.ofSeconds(5);
 
   private final SystemClock clock;
@@ -45,10 +50,11 @@ final class StandbyScrub {
   }
 
   /**
-   * Verifies the tables that are due, about as many as the rate permits in one second.
+   * Verifies the next table files of the pass, about as many as the rate limit allows in one
+   * second. Does nothing if the pause since the previous verification has not elapsed.
    *
    * @param stores all open databases
-   * @return whether this call has completed a pass
+   * @return true if this call has completed a pass
    */
   boolean advance(List<NewStore> stores) {
     if (stores.isEmpty() || !sinceRead.hasPassed(pause)) {
@@ -69,9 +75,10 @@ final class StandbyScrub {
   }
 
   /**
-   * Verifies the tables at full speed, just before they become those of the new cluster.
+   * Verifies the table files at full speed, just before they become the files of the new cluster.
+   * Verification stops when {@link #LAST_PASS_LIMIT} has elapsed.
    *
-   * @return the size in bytes of the tables for which the time did not suffice
+   * @return the total size in bytes of the files that were not verified in time
    */
   long runLastPass(List<NewStore> stores) {
     var running = new Stopwatch(clock);

@@ -11,13 +11,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The state of a standby, as {@code pekko-raft backup standby} prints it. The names of the
- * components are those of its JSON.
+ * The status of a standby, as {@code pekko-raft backup standby} prints it. A standby is a set of
+ * nodes that continuously restore the archive of a cluster, so that they can be promoted to replace
+ * that former cluster. The component names are also the field names of the command's JSON output.
  *
- * @param abandonment present if the former cluster was opened after the promotion. It says what to
- *     do, because this standby can't be promoted again
- * @param isFrozen whether a promotion has begun. The nodes then apply no further segment
- * @param nodes those that have reported, in the order of their names
+ * @param abandonment present if the former cluster was reopened for writes after the promotion.
+ *     This standby then cannot be promoted again, and the text tells the operator what to do
+ * @param isFrozen true if a promotion has started. The nodes then do not advance to newer segments
+ *     of the archive
+ * @param nodes the nodes that have reported, sorted by name
  */
 public record StandbyStatus(
     boolean isPromoted,
@@ -28,8 +30,12 @@ public record StandbyStatus(
   private static final String SILENT = "silent";
 
   /**
-   * @param asOf the node has the writes up to this time; empty if it has no complete state
-   * @param lagSeconds from {@code asOf} until now. It also grows if the archive stands still
+   * The status of one node of the standby, according to its latest report.
+   *
+   * @param asOf the time up to which the node has all writes, or empty if the node has no complete
+   *     state
+   * @param lagSeconds the number of seconds from {@code asOf} until now. The lag also grows if the
+   *     archive itself receives no new segments
    */
   public record Node(
       String name,
@@ -61,8 +67,12 @@ public record StandbyStatus(
   }
 
   /**
-   * @param archive is read only after a promotion, and may be lost
-   * @throws BackupException if the location has no standby, or can't be read
+   * Reads the status from the objects that the standby's nodes and the promotion have stored.
+   *
+   * @param archive the archive of the former cluster. It is read only after a promotion, to check
+   *     whether that cluster has been reopened, and it may be unavailable
+   * @throws BackupException if the location of {@code coordination} has no standby or cannot be
+   *     read
    */
   public static StandbyStatus read(StandbyCoordination coordination, Archive archive, Instant now) {
     var plan = coordination.requirePlan();
@@ -77,7 +87,12 @@ public record StandbyStatus(
         coordination.reports(plan).stream().map(it -> Node.of(it, now)).toList());
   }
 
-  /** What a monitor should report, as sentences. */
+  /**
+   * Returns sentences that describe the problems that a monitoring system should report, or an
+   * empty list if the standby is healthy.
+   *
+   * @param maxLag the lag above which a node is reported, or empty to ignore the lag
+   */
   public List<String> problems(Optional<Duration> maxLag) {
     if (abandonment.isPresent()) {
       return List.of(abandonment.get());

@@ -4,7 +4,10 @@ import io.pekkoraft.internal.core.common.util.SystemClock;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Measures the time since its creation or restart, by the monotonic clock. */
+/**
+ * Measures the time that has elapsed since the stopwatch was created or last restarted. It uses the
+ * monotonic clock, so changes of the wall clock do not affect it.
+ */
 final class Stopwatch {
   private final SystemClock clock;
   private long startNanos;

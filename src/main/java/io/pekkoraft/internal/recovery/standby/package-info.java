@@ -1,9 +1,14 @@
 /**
- * A standby: a restore from the archive that goes on applying new segments, until it is promoted.
- * Each future node runs a {@code Standby} for its own {@code StandbyDirectory}. The nodes never
- * talk to each other, but share a few objects, the {@code StandbyCoordination}. A {@code Promotion}
- * fixes one cut and the ids of the new cluster there. A restore is a standby with a fixed end, and
- * {@code LocalRestore} runs one for each of its directories. docs/internals/decisions/recovery.md
- * has the reasons.
+ * Restores data directories from a backup or from the archive (the continuous backup, which
+ * consists of base backups and of segments with the later writes). A <em>standby</em> is a restore
+ * that keeps applying new segments until an operator promotes it to a new cluster.
+ *
+ * <p>Each future node runs a {@code Standby} for its own {@code StandbyDirectory}. The nodes never
+ * communicate directly, but share a few stored objects through {@code StandbyCoordination}. A
+ * {@code Promotion} records there the archive position and the ids with which the new cluster
+ * starts. An ordinary restore is a standby whose end position is fixed from the start, and {@code
+ * LocalRestore} runs such a standby for each of its directories in one process.
+ *
+ * <p>docs/internals/decisions/recovery.md explains the design.
  */
 package io.pekkoraft.internal.recovery.standby;
