@@ -36,9 +36,17 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The event store on one node: the databases of its replicas, the writers, and the routing of
- * requests to them. It attaches to a {@link ClusterNode} before the peers start. The services that
- * need running peers are in {@link StoreMaintenance}. Thread-safe.
+ * Creates and holds the components of the event store (the replicated Pekko Persistence journal) on
+ * one node.
+ *
+ * <p>The store's entities are divided among several Raft groups, the event groups. The main
+ * components are the databases of this node's replicas of these groups, the writers (actors that
+ * validate requests and propose them on a group's leader), and the client that routes each request
+ * to the right node.
+ *
+ * <p>{@link Node} creates this object after the {@link ClusterNode} and before the Raft peers
+ * start, so that the writers see every election. The services that need running peers are in {@link
+ * StoreMaintenance}. Thread-safe.
  */
 public final class EventStore {
   private static final Duration BIAS_INTERVAL = Duration.ofSeconds(1);
@@ -47,7 +55,10 @@ public final class EventStore {
   private final Settings settings;
   private final Placement placement;
 
-  /** Both are empty on a node without a data directory. */
+  /**
+   * The databases of this node's replicas. This field and {@link #scrub} are empty on a node
+   * without a data directory.
+   */
   private final Optional<NodeStore> replicas;
 
   private final Optional<Scrub> scrub;
@@ -59,10 +70,11 @@ public final class EventStore {
   private final DurableWriteGate durableGate;
 
   /**
-   * The settings of the store. They are read, and thereby checked, before any file is opened.
+   * The settings of the event store. They are read and validated before any file is opened.
    *
-   * @param archive empty if the archive is off
-   * @param maxDeletionHold how long a deletion waits for projections
+   * @param archive the settings of the continuous archive, or empty if the archive is off
+   * @param maxDeletionHold the maximum time for which deleted events are retained for projections
+   *     that have not read them yet
    */
   record Settings(
       int groups,
@@ -85,7 +97,10 @@ public final class EventStore {
     }
   }
 
-  /** Blocks while the databases open. */
+  /**
+   * Starts the components of the event store. This constructor blocks while the databases are
+   * opened.
+   */
   EventStore(
       ActorSystem<?> system, Settings settings, Placement placement, NodeEnvironment environment) {
     this.system = system;
@@ -94,14 +109,14 @@ public final class EventStore {
     var raft = settings.raft();
     var clock = ClusterClock.get(system);
 
-    // 1. The databases, and their scrub.
+    // 1. Open the databases, and create the scrub that checks them for corruption.
     this.replicas =
         Placement.hasDataDir(system) ? Optional.of(NodeStore.get(system)) : Optional.empty();
     replicas.ifPresent(this::open);
     this.scrub = replicas.map(own -> new Scrub(system, settings.scrub(), own, placement));
     Health.get(system).require("wal", this::walProblems);
 
-    // 2. The parts that follow the leaders.
+    // 2. Start the components that track the leaders of the event groups.
     keepBias(new HybridClock(LogicalClock.get(system), clock));
     this.writers =
         EventWriters.start(
@@ -126,7 +141,8 @@ public final class EventStore {
     system.systemActorOf(
         LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
 
-    // 3. What a starting peer needs: copies of other replicas, and whether writes are allowed.
+    // 3. Start the services that a starting peer needs: copying a replica from another node, and
+    // the gate that decides whether this node accepts writes.
     this.checkpoints =
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
     replicas.ifPresent(own -> ReplicaCopyQueue.start(system, own, checkpoints, placement::nodeOf));
@@ -144,7 +160,10 @@ public final class EventStore {
     own.open();
   }
 
-  /** Calls {@link HybridClock#keepBias} until the actor system terminates. */
+  /**
+   * Calls {@link HybridClock#keepBias} once a second until the actor system terminates. This
+   * advances the clock from which event offsets are taken, even while the node is idle.
+   */
   private void keepBias(HybridClock clock) {
     SchedulerTimers.once(
         system.scheduler(), BIAS_INTERVAL, () -> keepBias(clock), RaftDispatchers.peers(system));
@@ -155,7 +174,11 @@ public final class EventStore {
     return Placement.isClusterNode(system) && placement.replicas() > 1;
   }
 
-  /** The only node with the data stays ready, because it still serves and no other node could. */
+  /**
+   * Returns a readiness problem if the scrub has found corruption in this node's write-ahead log.
+   * If there are no other replicas, no problem is reported, because this node can still serve
+   * requests and no other node could take over.
+   */
   private List<Problem> walProblems() {
     return ScrubStatus.get(system)
         .walDamage()
@@ -165,12 +188,17 @@ public final class EventStore {
         .toList();
   }
 
-  /** The event groups, in the order of their slices. */
+  /**
+   * Returns the event groups, ordered by the ranges of Pekko Persistence slices that they store.
+   */
   public List<RaftGroup> groups() {
     return placement.groups();
   }
 
-  /** Sends requests to the event store, whichever node leads their group. */
+  /**
+   * Returns the client that sends requests to the event store. The client routes each request to
+   * the node that leads the responsible event group.
+   */
   public EventClient client() {
     return client;
   }
@@ -183,7 +211,10 @@ public final class EventStore {
     return removalGuard;
   }
 
-  /** Empty on a node without a data directory. */
+  /**
+   * Returns the scrub, which checks this node's stored data for corruption in the background, or
+   * empty on a node without a data directory.
+   */
   public Optional<Scrub> scrub() {
     return scrub;
   }

@@ -8,14 +8,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the settings of the journal on a node that runs without it. An operator who has configured
- * an archive would otherwise believe that the machine groups are being archived.
+ * Checks at startup whether a node that runs without the replicated journal has settings that apply
+ * only to that journal. Such a node runs only machine groups (Raft groups with the application's
+ * own state machines), and would ignore these settings.
+ *
+ * <p>Most of the settings only cause a warning. A configured archive fails the start, because the
+ * operator would otherwise believe that the machine groups are being archived.
  */
 final class JournalSettingsCheck {
   private static final Logger LOG = LoggerFactory.getLogger(JournalSettingsCheck.class);
   private static final String ARCHIVE = "pekko-raft.archive.location";
 
-  /** The settings that only the event store reads. Ignoring them loses no data. */
+  /**
+   * The settings that only the journal's event store reads. They cause a warning instead of an
+   * error, because ignoring them loses no data.
+   */
   private static final List<String> UNUSED =
       List.of(
           "pekko-raft.event-store.groups",

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An actor that logs which event groups this node has begun or ceased to lead. It writes one line
- * for all changes within {@link #INTERVAL}, because the failure of a node changes many groups.
+ * An actor that logs in which event groups (the Raft groups of the event store) this node has
+ * become the leader or has stepped down. It writes one line for all changes within {@link
+ * #INTERVAL}, because the failure of a single node changes the leaders of many groups.
  */
 final class LeadershipLog {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipLog.class);

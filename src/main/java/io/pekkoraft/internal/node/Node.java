@@ -25,19 +25,28 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Assembles a node from the lower layers: a {@link ClusterNode}, the {@link EventStore} unless the
- * application runs without the journal, and then backups and status. A plain group needs no such
- * node. Thread-safe.
+ * The extension that assembles a node from the lower layers of the library and starts them in the
+ * required order: a {@link ClusterNode}, the {@link EventStore} (unless the application runs
+ * without the replicated journal), the Raft peers, and finally backups and status reporting.
+ *
+ * <p>{@link NodeExtension} normally creates this extension while the actor system starts. An
+ * application that only spawns its own peers with {@code RaftGroup} does not need it. Thread-safe.
  */
 public final class Node implements Extension {
-  /** Only the nodes of the command {@code migrate} have this setting. */
+  /**
+   * The path of a setting that marks a node as started by the {@code migrate} command. Only such a
+   * node may use a data directory that contains an unfinished migration.
+   */
   public static final String MIGRATING = "pekko-raft-migration";
 
   private static final ExtensionKey<Node> ID = new ExtensionKey<>(Node::new);
 
   private final ClusterNode cluster;
 
-  /** Both are empty on a node without the journal. */
+  /**
+   * The event store. This field and {@link #maintenance} are empty on a node that runs without the
+   * replicated journal.
+   */
   private final Optional<EventStore> store;
 
   private final Optional<StoreMaintenance> maintenance;
@@ -47,7 +56,7 @@ public final class Node implements Extension {
     var environment = NodeEnvironment.of(system);
     var config = system.settings().config();
 
-    // 1. The checks that need no open file.
+    // 1. Run the checks that do not need an open file.
     var raft = PeerSettings.create(DataDirectory.settingsOf(system));
     var replicas = StoreSettings.of(system).replicas();
     Optional<EventStore.Settings> storeSettings;
@@ -66,7 +75,8 @@ public final class Node implements Extension {
       DataDirectory.requireNoMigration(DataDirectory.of(system));
     }
 
-    // 2. The placement, which rejects a data directory that was written with other includes.
+    // 2. Start the placement, which assigns replicas to nodes. It rejects a data directory that was
+    // written by a node that included different configuration files of this library.
     var setup =
         storeSettings
             .map(it -> it.placementSetup(replicas, environment))
@@ -77,19 +87,20 @@ public final class Node implements Extension {
             : new LocalPlacement(system, setup);
     this.cluster = new ClusterNode(system, placement);
 
-    // 3. The store, which follows the leaders and therefore precedes the peers.
+    // 3. Start the event store. It must exist before the peers start, so that it sees every
+    // election.
     this.store = storeSettings.map(it -> new EventStore(system, it, placement, environment));
     if (environment.isReal && !config.hasPath(MIGRATING)) {
       DataDirectory.deleteMigrationProgress(DataDirectory.of(system));
     }
 
-    // 4. The peers.
+    // 4. Start the Raft peers.
     cluster.startPeers();
     if (environment.isReal && Placement.isClusterNode(system)) {
       GossipAccelerator.start(system);
     }
 
-    // 5. Backups, status and health.
+    // 5. Set up backups, status reporting and health checks.
     var temporaryFiles =
         environment.isReal && Placement.hasDataDir(system)
             ? DataDirectory.of(system)
@@ -114,11 +125,13 @@ public final class Node implements Extension {
   }
 
   /**
-   * Returns the node, and builds it at the first call, which blocks while the WAL opens. After a
-   * failed start, the node is not ready, and each call throws the same exception.
+   * Returns the node of an actor system. The first call creates the node, and blocks while the
+   * write-ahead log is opened. If the start fails, the node reports that it is not ready, and every
+   * call throws the same exception.
    *
    * @throws IllegalArgumentException if a setting is invalid
-   * @throws IllegalStateException if the data directory is damaged, or has another format or mode
+   * @throws IllegalStateException if the data directory is corrupt, has an incompatible format, or
+   *     was created in a different mode (single JVM or cluster)
    */
   public static Node get(ActorSystem<?> system) {
     try {
@@ -129,12 +142,15 @@ public final class Node implements Extension {
     }
   }
 
-  /** The node, if it was built. */
+  /** Returns the node of an actor system, or empty if the node has not been created. */
   public static Optional<Node> find(ActorSystem<?> system) {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
   }
 
-  /** See {@link ClusterNode#ready}. */
+  /**
+   * Returns a stage that completes when this node has finished starting and can use its Raft
+   * groups. See {@link ClusterNode#ready} for the exact conditions.
+   */
   public CompletionStage<Done> ready() {
     return cluster.ready();
   }
@@ -144,25 +160,36 @@ public final class Node implements Extension {
   }
 
   /**
-   * @throws IllegalStateException if this node runs without the journal
+   * Returns the event store of this node.
+   *
+   * @throws IllegalStateException if this node runs without the replicated journal
    */
   public EventStore store() {
     return store.orElseThrow(() -> new IllegalStateException(IncludedConfigs.NO_JOURNAL));
   }
 
   /**
-   * @throws IllegalStateException if this node runs without the journal
+   * Returns the maintenance services of the event store, such as the archive and erasure.
+   *
+   * @throws IllegalStateException if this node runs without the replicated journal
    */
   public StoreMaintenance maintenance() {
     return maintenance.orElseThrow(() -> new IllegalStateException(IncludedConfigs.NO_JOURNAL));
   }
 
-  /** Sends requests to the event store. Throws like {@link #store}. */
+  /**
+   * Returns the client that sends requests to the event store.
+   *
+   * @throws IllegalStateException if this node runs without the replicated journal
+   */
   public EventClient client() {
     return store().client();
   }
 
-  /** Empty if the archive is off, as it always is without the journal. */
+  /**
+   * Returns this node's part of the event store's continuous archive, or empty if the archive is
+   * off. The archive is always off on a node without the replicated journal.
+   */
   public Optional<ArchiveNode> archive() {
     return maintenance.flatMap(it -> it.archive());
   }

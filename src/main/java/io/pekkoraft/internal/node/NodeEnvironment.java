@@ -10,8 +10,12 @@ import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * What a {@link Node} takes from its machine. The simulator passes its own to the actor system,
- * beside the setups of the lower layers for clock, connections and storage.
+ * The dependencies of a {@link Node} that differ between production and simulation, such as the
+ * connection to Pekko Cluster and the number of cores.
+ *
+ * <p>In production, the node uses the real environment. The simulator passes its own instance to
+ * the actor system as a {@link Setup}, together with the setups that replace the clock, the
+ * connections and the storage in the lower layers.
  */
 public final class NodeEnvironment extends Setup {
   final BiFunction<ActorSystem<?>, Placement.Setup, ClusterPlacement> clusterPlacement;
@@ -21,10 +25,15 @@ public final class NodeEnvironment extends Setup {
   final boolean isReal;
 
   /**
-   * @param clusterPlacement connects the placement to Pekko Cluster and to the disk
-   * @param replica creates the state machine of an event group
-   * @param maxReaderBytes limits what queries read ahead, below their share of the memory budget
-   * @param isReal false leaves out the checks that need the real Pekko Cluster
+   * Creates an environment.
+   *
+   * @param clusterPlacement creates the placement, which assigns replicas to nodes, and connects it
+   *     to Pekko Cluster and to the disk
+   * @param replica creates the state machine of an event group (a Raft group of the event store)
+   * @param maxReaderBytes an upper limit on the bytes that queries read ahead, which applies in
+   *     addition to their share of the memory budget
+   * @param isReal false in a simulation. The node then skips the checks and services that need a
+   *     real Pekko Cluster, RocksDB or a real file system
    */
   public NodeEnvironment(
       BiFunction<ActorSystem<?>, Placement.Setup, ClusterPlacement> clusterPlacement,

@@ -16,14 +16,21 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * Builds the node with the actor system, if its {@link IncludedConfigs} need that. A node must run
- * its replicas even if no persistent actor runs on it, and with the downing provider each member
- * needs a lease. Every actor system loads this class.
+ * Starts the {@link Node} together with the actor system, if the configuration files that the
+ * application includes require a node (see {@link IncludedConfigs}). {@code reference.conf} lists
+ * this class as a library extension, so every actor system loads it.
+ *
+ * <p>Starting the node on first use would not be enough. A node must run its replicas even if no
+ * persistent actor runs on it, and with the library's downing provider, each cluster member must
+ * hold a member lease.
  */
 public final class NodeExtension extends ExtensionId<Extension> {
   private static final NodeExtension ID = new NodeExtension();
 
-  /** Pekko finds the id by this method. */
+  /**
+   * Returns the extension id. Pekko calls this method through reflection when it loads the
+   * extension.
+   */
   public static NodeExtension getInstance() {
     return ID;
   }
@@ -49,8 +56,10 @@ public final class NodeExtension extends ExtensionId<Extension> {
   }
 
   /**
-   * Pekko's plugins for tests replace the journal, so such a test needs no node. They do not
-   * replace machine groups, so a node without the journal starts if its data is temporary.
+   * Returns true if the actor system needs a node. A test that uses Pekko's in-memory persistence
+   * plugins needs no node, because these plugins replace the replicated journal. They do not
+   * replace the application's own Raft state machines, however. A node without the journal
+   * therefore starts even in such a test, provided that its data directory is temporary.
    */
   private static boolean startsNode(ActorSystem<?> system) {
     var config = system.settings().config();
@@ -60,7 +69,12 @@ public final class NodeExtension extends ExtensionId<Extension> {
     return IncludedConfigs.hasPersistence(config) && !TestPlugins.areUsedBy(system);
   }
 
-  /** The first election can take longer than the 3 s for which Pekko's test kit awaits a reply. */
+  /**
+   * Waits up to 30 seconds for a node with a temporary data directory to become ready, if the node
+   * runs alone. A cluster node runs alone if it has no seed nodes and only one replica per group,
+   * and it then joins itself first. Without this wait, tests could fail, because the first election
+   * can take longer than the 3 seconds for which Pekko's test kit waits for a reply.
+   */
   private static void awaitIfAlone(ActorSystem<?> system, Node node) {
     if (Placement.isClusterNode(system)) {
       var cluster = PekkoCluster.of(system, "");

@@ -4,13 +4,18 @@ import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import io.pekkoraft.internal.store.plugin.PluginServices;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Builds the node, and connects the plugins of {@code pekko-raft-persistence} to it. */
+/**
+ * Starts the {@link Node}, and connects the Pekko Persistence plugins to its event store. {@link
+ * NodeExtension} uses this class if the application includes the {@code pekko-raft-persistence}
+ * configuration.
+ */
 final class PluginStart {
   private PluginStart() {}
 
   static Node run(ActorSystem<?> system) {
     OptionalDependency.PERSISTENCE_QUERY.requireFor("The plugins of pekko-raft-persistence");
-    var plugins = PluginServices.get(system); // Checks their settings before a file is created.
+    // Do this first, so that the plugins' settings are validated before the node creates any file.
+    var plugins = PluginServices.get(system);
     var node = Node.get(system);
     plugins.connect(node.client(), NodeEnvironment.of(system).maxReaderBytes);
     return node;

@@ -19,9 +19,13 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Keeps an operator from deleting many entities that are in use by mistake. Neither of its two
- * checks suffices alone: a sharded type may be idle for days, and a persistent actor may run
- * without Cluster Sharding, or under another type name. Thread-safe.
+ * Prevents an operator's cleanup, which deletes many entities at once, from accidentally deleting
+ * entities that the application still uses.
+ *
+ * <p>The guard makes two checks: no node may run a Cluster Sharding region for an entity's type,
+ * and no entity may have been written in the last hour. Neither check is sufficient alone. A
+ * sharded type may be idle for days, and a persistent actor may run without Cluster Sharding or
+ * under a different type name. Thread-safe.
  */
 public final class RemovalGuard {
   private static final Duration MIN_IDLE = Duration.ofHours(1);
@@ -45,9 +49,11 @@ public final class RemovalGuard {
   }
 
   /**
-   * Throws an {@link IllegalStateException} if any of the entities is in use, or may be. It blocks.
+   * Throws an {@link IllegalStateException} if any of the entities appears to be in use, or if this
+   * cannot be checked, for example because a node does not answer. This method blocks while it
+   * queries the nodes.
    *
-   * @param timeout for each node
+   * @param timeout how long to wait for the reply of each node
    */
   public void requireUnused(List<EntityInventory> entities, Duration timeout) {
     var nodes = placement.roster();
@@ -71,8 +77,10 @@ public final class RemovalGuard {
   }
 
   /**
-   * Cluster Sharding knows no namespace, so a region counts for all. An id without a type, such as
-   * {@code customer-17}, counts for the types with which it begins.
+   * Returns true if the entity with the given persistence id may belong to the sharded entity type
+   * {@code type}. The namespace prefix of the id is ignored, because Cluster Sharding has no
+   * namespaces, so a region may serve entities of any namespace. An id without an entity type, such
+   * as {@code customer-17}, matches every type name that it starts with, ignoring case.
    */
   private static boolean mayHaveType(String qualifiedId, String type) {
     var id = Namespace.local(qualifiedId);

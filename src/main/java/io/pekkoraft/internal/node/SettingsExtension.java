@@ -11,8 +11,13 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * Precedes all other extensions. It fails the start of an actor system that has unknown or ignored
- * settings, or no {@link SupportedStack}.
+ * Validates the configuration when an actor system starts. The start fails if the configuration has
+ * unknown settings of this library or an include that was silently ignored, or if {@link
+ * SupportedStack} rejects the Pekko or Scala version. In a cluster, this extension also runs {@link
+ * RejoinGuard}.
+ *
+ * <p>{@code reference.conf} lists this extension before all others, so that the checks run before
+ * another extension creates a file.
  */
 public final class SettingsExtension extends AbstractExtensionId<Extension> {
   @Override

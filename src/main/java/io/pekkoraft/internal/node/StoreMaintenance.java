@@ -17,8 +17,10 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The services of an {@link EventStore} that start after the peers: the reads for backups, the
- * archive, erasure, and the monitor of projections. Thread-safe.
+ * Creates and holds the services of an {@link EventStore} that need running Raft peers, and that
+ * {@link Node} therefore starts last. These services are the access to the store's groups for
+ * backups, the continuous archive, erasure (the physical removal of deleted data from the files),
+ * and the monitoring of projections. Thread-safe.
  */
 public final class StoreMaintenance {
   private final EventGroups eventGroups;
@@ -81,7 +83,7 @@ public final class StoreMaintenance {
     return monitored;
   }
 
-  /** Empty if the archive is off. */
+  /** Returns this node's part of the continuous archive, or empty if the archive is off. */
   public Optional<ArchiveNode> archive() {
     return archive;
   }

@@ -13,16 +13,24 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Directives for a route that serves admin requests. The route itself checks the admin token, so it
- * is protected under every path that it is mounted at.
+ * The base class of the HTTP routes that serve admin requests. It provides directives for
+ * authorization, audit logging and JSON responses.
+ *
+ * <p>The directives check the admin token (a shared secret that is configured under {@code
+ * pekko-raft.http}) inside the route. The route is therefore protected regardless of the path under
+ * which it is mounted. Errors are returned as problem details documents (RFC 9457).
  */
 public abstract class AdminDirectives extends AllDirectives {
   protected AdminDirectives() {}
 
   /**
-   * Accepts POST, and writes the {@link AuditLog}. If {@code pekko-raft.http} has an admin token, a
-   * request without this token gets status 401. The route must be bound by {@link RaftHttp}: any
-   * other server doesn't know the token, and answers each request to this route with status 500.
+   * Matches a POST request that makes a change, records the request in the {@link AuditLog}, and
+   * runs {@code inner} if the request is authorized. If an admin token is configured under {@code
+   * pekko-raft.http}, a request without that token is rejected with status 401.
+   *
+   * <p>The route must be served with an {@link AdminGuard}, as it is when {@link RaftHttp} binds
+   * it. Without a guard, the token cannot be checked, and every request to this route is answered
+   * with status 500.
    */
   protected final Route adminPost(Supplier<Route> inner) {
     return adminPost(AuditLog.WITH_BODY, inner);
@@ -36,14 +44,19 @@ public abstract class AdminDirectives extends AllDirectives {
   }
 
   /**
-   * Like {@link #adminPost}, for a request that returns the application's data and changes nothing.
-   * A read-only server also serves it.
+   * Matches and authorizes a POST request that returns the application's data and changes nothing.
+   * Unlike with {@link #adminPost}, the request is not recorded in the audit log, and is also
+   * allowed on a read-only server.
    */
   protected final Route adminRead(Supplier<Route> inner) {
     return post(() -> extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner)));
   }
 
-  /** Like {@link #adminRead}, for a read of so much data that it goes into the {@link AuditLog}. */
+  /**
+   * Works like {@link #adminRead}, but also records the request, without its body, in the {@link
+   * AuditLog}. This directive is meant for requests that read a large amount of data, such as an
+   * export.
+   */
   final Route auditedRead(Supplier<Route> inner) {
     return post(
         () ->
@@ -57,7 +70,11 @@ public abstract class AdminDirectives extends AllDirectives {
         action.thenApply(done -> HttpResponse.create().withStatus(StatusCodes.NO_CONTENT)));
   }
 
-  /** Gives the failures of one type a status. Their message becomes the detail of the problem. */
+  /**
+   * Maps one type of failure to an HTTP status. If {@code result} fails with an exception of the
+   * given type, the returned stage fails with a {@link ProblemException} that has this status, and
+   * the exception's message as its detail. Other failures are passed on.
+   */
   static <T> CompletionStage<T> failingWith(
       StatusCode status, Class<? extends Exception> type, CompletionStage<T> result) {
     return result.exceptionallyCompose(
@@ -68,13 +85,14 @@ public abstract class AdminDirectives extends AllDirectives {
         });
   }
 
-  /** Responds with the JSON of a result. */
+  /** Responds with the result as JSON when the stage completes. */
   protected final Route answer(CompletionStage<?> result) {
     return completeWithFuture(result.thenApply(RaftJson::ok));
   }
 
   /**
-   * Passes the {@linkplain JsonBody body} to an action, and responds with the JSON of its result.
+   * Returns a route that parses the request's {@linkplain JsonBody JSON body}, passes it to {@code
+   * action}, and responds with the action's result as JSON.
    */
   final <T extends Record> Supplier<Route> answer(
       Class<T> body, Function<T, CompletionStage<?>> action) {
@@ -85,7 +103,10 @@ public abstract class AdminDirectives extends AllDirectives {
     return refusal.map(problem -> complete(problem.response())).orElseGet(inner);
   }
 
-  /** Answers an illegal argument of a call with status 400. */
+  /**
+   * Returns the result of {@code call}. If the call throws an {@link IllegalArgumentException},
+   * this method throws an exception that produces a response with status 400.
+   */
   protected static <T> T valid(Supplier<T> call) {
     try {
       return call.get();
@@ -94,7 +115,11 @@ public abstract class AdminDirectives extends AllDirectives {
     }
   }
 
-  /** Answers with status 400 unless the request follows a rule. */
+  /**
+   * Throws an exception that produces a response with status 400, unless {@code isValid} is true.
+   *
+   * @param rule the error message, which states the rule that the request has violated
+   */
   protected static void require(boolean isValid, String rule) {
     if (!isValid) {
       throw ProblemException.badRequest(rule);

@@ -14,14 +14,23 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Checks whether requests have the admin token of the server. The guard attaches itself to each
- * request as an attribute, so that {@link AdminDirectives} can find it.
+ * Decides whether an HTTP server accepts an admin request, which is a request that changes
+ * something or reads the application's data. The decision depends on the server's admin token (a
+ * secret that is configured under {@code pekko-raft.http}) and on whether the server is read-only.
+ *
+ * <p>The server wraps its routes with {@link #around}, which rejects nothing itself, but attaches
+ * the guard to each request as an attribute. The admin routes then consult the attached guard
+ * through {@link AdminDirectives}. If a request has no guard, an admin route responds with status
+ * 500, so a route that is bound to the wrong server is not left unprotected.
  */
 final class AdminGuard extends AllDirectives {
   private static final AttributeKey<AdminGuard> KEY =
       AttributeKey.create("pekko-raft-admin", AdminGuard.class);
 
-  /** An alternative to {@code Authorization}, for servers that use that header themselves. */
+  /**
+   * The name of a header that can carry the admin token instead of {@code Authorization}, for
+   * servers that use {@code Authorization} for their own authentication.
+   */
   private static final String TOKEN_HEADER = "X-Admin-Token";
 
   private final Optional<AdminToken> token;
@@ -29,9 +38,10 @@ final class AdminGuard extends AllDirectives {
   private final boolean readOnly;
 
   /**
-   * The guard of a server that {@link RaftHttp} has bound.
+   * Creates the guard for a server that {@link RaftHttp} has bound. Such a server either has an
+   * admin token or listens only on a loopback address.
    *
-   * @param token the token that admin requests need; empty when they need none
+   * @param token the token that admin requests must present, or empty if no token is required
    */
   AdminGuard(Optional<AdminToken> token) {
     this(token, true, false);
@@ -44,10 +54,11 @@ final class AdminGuard extends AllDirectives {
   }
 
   /**
-   * The guard for a server that other machines may be able to reach. Without a token, it refuses
-   * all admin requests.
+   * Creates the guard for a server that this library has not bound, such as that of Pekko
+   * Management. Other machines may be able to reach such a server, so the guard rejects all admin
+   * requests if no token is configured.
    *
-   * @param readOnly whether it refuses changes even with the token
+   * @param readOnly whether to reject requests for changes even if they present the token
    */
   static AdminGuard onOtherServer(Optional<AdminToken> token, boolean readOnly) {
     return new AdminGuard(token, token.isPresent(), readOnly);
@@ -57,7 +68,13 @@ final class AdminGuard extends AllDirectives {
     return request.getAttribute(KEY).isPresent();
   }
 
-  /** What a client with the token may do, so that a page offers only what works. */
+  /**
+   * Describes what the server allows a client that has the admin token to do. The web console uses
+   * this to offer only the actions that will work.
+   *
+   * @param payloads whether the client may read the application's data
+   * @param changes whether the client may request changes
+   */
   record Access(boolean payloads, boolean changes) {}
 
   static Access access(HttpRequest request) {
@@ -73,14 +90,20 @@ final class AdminGuard extends AllDirectives {
     return request.addAttribute(KEY, this);
   }
 
-  /** Why a request for a change is refused; empty when it is allowed. */
+  /**
+   * Checks a request that asks for a change. Returns the error response if the request must be
+   * rejected, or empty if it is allowed.
+   */
   static Optional<HttpProblem> refusal(HttpRequest request) {
     return request.getAttribute(KEY).filter(guard -> guard.readOnly).isPresent()
         ? Optional.of(readOnly())
         : refusalToRead(request);
   }
 
-  /** Why a request for the application's data is refused; empty when it is allowed. */
+  /**
+   * Checks a request that reads the application's data. Returns the error response if the request
+   * must be rejected, or empty if it is allowed.
+   */
   static Optional<HttpProblem> refusalToRead(HttpRequest request) {
     return request
         .getAttribute(KEY)
@@ -132,9 +155,15 @@ final class AdminGuard extends AllDirectives {
             + " with io.pekkoraft.internal.node.http.RaftHttp.bind.");
   }
 
-  /** The secret that admin requests need. */
+  /**
+   * The secret that admin requests must present. Only its SHA-256 digest is stored, and digests are
+   * compared in constant time.
+   */
   static final class AdminToken {
-    /** A token as in RFC 6750 §2.1. */
+    /**
+     * Matches a valid token: the bearer token syntax of RFC 6750 §2.1, with 16 to 512 characters
+     * before any padding.
+     */
     private static final Pattern VALID = Pattern.compile("[A-Za-z0-9._~+/-]{16,512}=*");
 
     private static final Pattern BEARER = Pattern.compile("(?i:bearer) +(\\S+) *");
@@ -146,8 +175,10 @@ final class AdminGuard extends AllDirectives {
     }
 
     /**
-     * @throws IllegalArgumentException when the secret is not a valid token; the message does not
-     *     contain the secret
+     * Creates a token from the configured secret.
+     *
+     * @throws IllegalArgumentException if the secret is not a valid token. The exception message
+     *     does not contain the secret
      */
     static AdminToken of(String secret) {
       if (!VALID.matcher(secret).matches()) {
@@ -166,9 +197,10 @@ final class AdminGuard extends AllDirectives {
     }
 
     /**
-     * Whether the {@code Authorization} header has the value {@code Bearer} followed by this token.
+     * Returns true if the value of an {@code Authorization} header is {@code Bearer} followed by
+     * this token.
      *
-     * @param authorization the header's value; empty if the request has no such header
+     * @param authorization the header's value, or empty if the request has no such header
      */
     boolean matches(Optional<String> authorization) {
       return authorization

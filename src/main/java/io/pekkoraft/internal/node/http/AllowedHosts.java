@@ -13,12 +13,12 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Protects a server without an admin token: it refuses a request whose {@code Host} header is
- * neither a loopback name or address nor a configured name.
+ * Protects an HTTP server that has no admin token against DNS rebinding. A request is rejected if
+ * its {@code Host} header is not a loopback name, a loopback address or a configured host name.
  *
- * <p>This prevents DNS rebinding. If the host name of a foreign web page resolves to 127.0.0.1, the
- * browser lets the page send requests to this server. The {@code Host} header of these requests
- * still has the page's host name, so they are refused.
+ * <p>In a DNS rebinding attack, the host name of an attacker's web page resolves to 127.0.0.1, so
+ * the browser lets the page send requests to this server. The {@code Host} header of those requests
+ * still contains the attacker's host name, and this class therefore rejects them.
  */
 final class AllowedHosts extends AllDirectives {
   /** Matches a {@code Host} header: a name or address, and an optional port. */
@@ -30,6 +30,8 @@ final class AllowedHosts extends AllDirectives {
   private final Set<String> configured;
 
   /**
+   * Creates the check for a server.
+   *
    * @param configured the host names to allow in addition to the loopback names, without ports
    */
   AllowedHosts(Set<String> configured) {
@@ -42,7 +44,8 @@ final class AllowedHosts extends AllDirectives {
   }
 
   boolean isAllowed(HttpRequest request) {
-    // Every browser sends Host, so a request without it does not come from a web page.
+    // Allow a request without a Host header. Every browser sends this header, so such a request
+    // does not come from a web page.
     return request.getHeader("Host").map(HttpHeader::value).map(this::isAllowed).orElse(true);
   }
 
@@ -55,15 +58,15 @@ final class AllowedHosts extends AllDirectives {
     return configured.contains(name) || LOOPBACK.matcher(name).matches() || isIpv6Loopback(name);
   }
 
-  /** The name in lower case, without the dot at the end of a fully qualified name. */
+  /** Returns the host name in lower case, without the trailing dot of a fully qualified name. */
   private static String normalized(String name) {
     var lower = name.strip().toLowerCase(Locale.ROOT);
     return lower.endsWith(".") ? lower.substring(0, lower.length() - 1) : lower;
   }
 
   /**
-   * Whether the name is an IPv6 loopback address in brackets. Parsing such an address needs no DNS
-   * lookup.
+   * Returns true if the name is an IPv6 loopback address in brackets. Parsing an address in
+   * brackets causes no DNS lookup.
    */
   private static boolean isIpv6Loopback(String name) {
     try {

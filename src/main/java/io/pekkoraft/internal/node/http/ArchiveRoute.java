@@ -26,24 +26,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The routes of this node's archive. They need the admin token, if one is set.
+ * The HTTP routes that inspect and control the archive, which is the cluster's continuous backup
+ * for point-in-time recovery. The command-line tool {@code pekko-raft ctl} calls them. All routes
+ * require the admin token, if one is configured.
  *
- * <pre>
- *   POST /raft/archive/ranges                                            what can be restored
- *   POST /raft/archive/address                                           where a command reads it
- *   POST /raft/archive/damage     {"isBase", "segment", "reason"}        what a command has found
- *   POST /raft/archive/undelete   an {@link UndeleteRequest} in CBOR     409 if the entity exists
- *   POST /raft/archive/claim                                             409 unless it is refused
- *   POST /raft/archive/base                                              asks for a base backup
- *   POST /raft/archive/close                                             repeat until it is complete
- *   POST /raft/archive/open       {"force"?}                             409 after a promotion
- * </pre>
+ * <p>All routes use POST and are under {@code /raft/archive/}. A question mark denotes an optional
+ * field of the JSON body.
+ *
+ * <ul>
+ *   <li>{@code ranges} returns the periods of time that can be restored.
+ *   <li>{@code address} returns the archive's location, so that the tool can read it directly.
+ *   <li>{@code damage} reports a corrupt or missing object that the tool has found in the archive.
+ *       The body is {@code {"isBase", "segment", "reason"}}.
+ *   <li>{@code undelete} re-creates a deleted entity. The body is an {@link UndeleteRequest} in
+ *       CBOR. The status is 409 if the entity exists.
+ *   <li>{@code claim} lets this cluster write to the archive although the check that the cluster
+ *       owns the archive has failed. The status is 409 if the archive needs no such override.
+ *   <li>{@code base} requests a new base backup, which is a full backup in the archive.
+ *   <li>{@code close} stops the cluster from accepting writes and uploads its last writes, so that
+ *       a standby (a copy of the data that follows the archive) can take over. The client repeats
+ *       the request until the response reports completion.
+ *   <li>{@code open} lets a closed cluster accept writes again. The body is {@code {"force"?}}.
+ *       Without {@code force}, the status is 409 if a standby has been promoted to a new cluster.
+ * </ul>
  */
 final class ArchiveRoute extends AdminDirectives {
-  /** Below the request timeout of Pekko HTTP. */
+  /**
+   * How long a {@code close} request waits before it responds that closing is still in progress.
+   * The value is below Pekko HTTP's default request timeout.
+   */
   private static final int MAX_CLOSE_WAIT_SECONDS = 15;
 
-  /** This route limits its body itself, after it has checked the token. An entity can be large. */
+  /**
+   * The path of the {@code undelete} route, which is exempt from the server's body size limit
+   * because its body contains a whole entity. The route applies its own, larger limit after it has
+   * checked the admin token.
+   */
   static final String UNDELETE_PATH = "/raft/archive/undelete";
 
   private static final Duration UNDELETE_BODY_TIMEOUT = Duration.ofSeconds(15);
@@ -112,7 +130,7 @@ final class ArchiveRoute extends AdminDirectives {
   }
 
   private Route undelete() {
-    archive(); // Fails on a node without an archive, before the body is read.
+    archive(); // If this node has no archive, fail now, before the possibly large body is read.
     return new RequestBodyLimit(Runtime.getRuntime().maxMemory() / 16, UNDELETE_BODY_TIMEOUT)
         .around(extractRequest(request -> answer(undelete(request))));
   }

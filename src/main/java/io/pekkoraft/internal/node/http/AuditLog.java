@@ -13,8 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the admin requests that ask for a change, a backup or an export, including those that are
- * refused.
+ * Writes admin requests for a change, a backup or an export to the logger {@code
+ * io.pekkoraft.audit}, including requests that are rejected. Each request produces two lines with
+ * the same request number: the first has the sender and the request, and the second has the
+ * response status.
  */
 final class AuditLog extends AllDirectives {
   private static final Logger LOG = LoggerFactory.getLogger("io.pekkoraft.audit");
@@ -22,7 +24,10 @@ final class AuditLog extends AllDirectives {
 
   static final AuditLog WITH_BODY = new AuditLog(true);
 
-  /** For a body with data that is to be erased, which the log would keep. */
+  /**
+   * An audit log that omits the request body. It is used if the body may contain application data,
+   * which could not be erased from the log later.
+   */
   static final AuditLog WITHOUT_BODY = new AuditLog(false);
 
   private final boolean logsBody;
@@ -31,7 +36,11 @@ final class AuditLog extends AllDirectives {
     this.logsBody = logsBody;
   }
 
-  /** The request is logged before it takes effect, so that a crash can't hide it. */
+  /**
+   * Logs the request, runs the inner route, and logs the response status. The request is logged
+   * before it takes effect, so that a change is in the log even if the node crashes before it
+   * responds.
+   */
   Route around(HttpRequest request, Supplier<Route> inner) {
     var number = NUMBERS.incrementAndGet();
     LOG.info(
@@ -58,7 +67,11 @@ final class AuditLog extends AllDirectives {
         .orElse("an unknown address");
   }
 
-  /** Leaves out the body of a refused request, with which a stranger could fill the log. */
+  /**
+   * Returns the path and query of the request, followed by its body if this log records bodies. The
+   * body of a request that {@link AdminGuard} rejects is omitted, because an unauthorized client
+   * could otherwise fill the log.
+   */
   private String describe(HttpRequest request) {
     var uri = request.getUri();
     var target = uri.path() + uri.rawQueryString().map("?"::concat).orElse("");

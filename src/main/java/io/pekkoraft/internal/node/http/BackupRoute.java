@@ -21,15 +21,16 @@ import org.apache.pekko.japi.function.Creator;
 import org.apache.pekko.stream.javadsl.StreamConverters;
 
 /**
- * The routes of {@code pekko-raft ctl backup} and {@code ctl export}. A backup has all of the
- * application's data, so all need the admin token, if one is set. None changes that data, so a
- * read-only server serves them.
+ * The HTTP routes that {@code pekko-raft ctl backup} and {@code ctl export} call. A backup contains
+ * all of the application's data, so every route requires the admin token, if one is configured. The
+ * routes do not change that data, so a read-only server also serves them.
  *
  * <pre>
- *   POST /raft/backup            streams a new backup, at the pace of the client
- *   POST /raft/backup/complete   reports that the client has stored it
- *   POST /raft/export/offset     {"after"?}; see {@link ExportOffset}
- *   POST /raft/export/files      streams a backup of only the event store
+ *   POST /raft/backup            streams a new backup, as fast as the client reads it
+ *   POST /raft/backup/complete   reports that the client has stored the whole backup
+ *   POST /raft/export/offset     returns the offset at which the next incremental export
+ *                                continues; the body is an {@link ExportOffset.Request}
+ *   POST /raft/export/files      streams a backup that contains only the event store
  * </pre>
  */
 final class BackupRoute extends AdminDirectives {
@@ -52,7 +53,10 @@ final class BackupRoute extends AdminDirectives {
                 path("complete", () -> adminRead(() -> extractRequest(this::announce)))));
   }
 
-  /** The routes that need an event store. */
+  /**
+   * Returns the routes under {@code /raft/export}. They are separate from {@link #route} because
+   * they require that this node runs the event store (the replicated journal).
+   */
   Route exportRoute() {
     return pathPrefix(
         PathMatchers.segment("raft").slash("export"),

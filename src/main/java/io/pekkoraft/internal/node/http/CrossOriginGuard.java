@@ -17,7 +17,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * (RFC 6454 §7).
  */
 final class CrossOriginGuard extends AllDirectives {
-  /** Methods that change nothing (RFC 9110 §9.2.1). */
+  /** The HTTP methods that do not change state (RFC 9110 §9.2.1). */
   private static final Set<HttpMethod> SAFE =
       Set.of(HttpMethods.GET, HttpMethods.HEAD, HttpMethods.OPTIONS);
 
@@ -36,7 +36,8 @@ final class CrossOriginGuard extends AllDirectives {
   }
 
   /**
-   * Compares host and port. The scheme of the origin is ignored, because a proxy may terminate TLS.
+   * Returns true if the origin has the same host and port as the request's {@code Host} header. The
+   * scheme of the origin is ignored, because a proxy may terminate TLS.
    */
   private static boolean isSameHost(String origin, HttpRequest request) {
     var host = header(request, "Host").orElse("");

@@ -25,17 +25,22 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes with which an operator lists and reads {@linkplain EntityReader stored entities}. All
- * but the first show the application's data, so they need the admin token, if one is set. Each body
- * may have a {@code "namespace"}.
+ * The HTTP routes with which an operator lists and reads the entities in the event store (the
+ * replicated journal). The web console and {@code pekko-raft ctl} call the routes, and {@link
+ * EntityReader} performs the reads. The POST routes return application data, so they require the
+ * admin token, if one is configured.
+ *
+ * <p>The table shows the fields of each JSON body, with a question mark for an optional field. Each
+ * body may also have a {@code "namespace"}, which selects the entities of one tenant.
  *
  * <pre>
- *   GET  /raft/entities/namespaces
- *   POST /raft/entities/list          {"prefix"?, "after"?, "limit"?}        a page of ids
- *   POST /raft/entities/events        {"id", "from"?, "limit"?}              a page of events
- *   POST /raft/entities/snapshots     {"id", "from"?}                        one snapshot, or none
- *   POST /raft/entities/state         {"id"}                                 the state, or none
- *   POST /raft/entities/find          {"tag"?, "since"?, "until"?, "after"?, "limit"?}
+ *   GET  /raft/entities/namespaces                                   the names of the namespaces
+ *   POST /raft/entities/list       {"prefix"?, "after"?, "limit"?}   a page of persistence ids
+ *   POST /raft/entities/events     {"id", "from"?, "limit"?}         a page of an entity's events
+ *   POST /raft/entities/snapshots  {"id", "from"?}                   at most one snapshot
+ *   POST /raft/entities/state      {"id"}                            the durable state, if any
+ *   POST /raft/entities/find       {"tag"?, "since"?, "until"?,      a page of matching events
+ *                                   "after"?, "limit"?}              of all entities
  * </pre>
  */
 final class EntitiesRoute extends AdminDirectives {
@@ -91,7 +96,8 @@ final class EntitiesRoute extends AdminDirectives {
         .thenCompose(
             events -> {
               var items = StoredItems.of(events, entities);
-              // The size of a page does not show whether it is the last.
+              // Read one more event to find out whether another page follows. A page is also
+              // limited in bytes, so a page with few events is not necessarily the last.
               var later =
                   events.isEmpty()
                       ? CompletableFuture.completedStage(events)

@@ -23,13 +23,15 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /**
- * An HTTP error response in the HttpProblem Details format (RFC 9457).
+ * An HTTP error response in the Problem Details format (RFC 9457). The library's routes report
+ * their errors in this format.
  *
- * @param detail what has happened, and what the client can do
- * @param headers the headers for this status, such as {@code Allow} or {@code Retry-After}
+ * @param detail a description of what has happened and of what the client can do about it
+ * @param headers the response headers that belong to the status, such as {@code Allow} or {@code
+ *     Retry-After}
  */
 public record HttpProblem(StatusCode status, String detail, List<HttpHeader> headers) {
-  // Pekko HTTP 1.0 has other names for these two.
+  // Look up these two status codes by number, because Pekko HTTP 1.0 has different names for them.
   static final StatusCode CONTENT_TOO_LARGE = StatusCodes.get(413);
   static final StatusCode UNPROCESSABLE_CONTENT = StatusCodes.get(422);
 
@@ -42,7 +44,10 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
     headers = List.copyOf(headers);
   }
 
-  /** With status 503, the problem tells the client when to repeat the request. */
+  /**
+   * Creates a problem with the given status. For status 503, a {@code Retry-After} header is added,
+   * which tells the client when to retry.
+   */
   public static HttpProblem of(StatusCode status, String detail) {
     var problem = new HttpProblem(status, detail, List.of());
     return status.equals(StatusCodes.SERVICE_UNAVAILABLE)
@@ -50,7 +55,9 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
         : problem;
   }
 
-  /** For a request that had no effect, and can be repeated. */
+  /**
+   * Creates a problem with status 503, for a request that had no effect and can safely be retried.
+   */
   public static HttpProblem unavailable(String detail) {
     return of(StatusCodes.SERVICE_UNAVAILABLE, detail);
   }
@@ -124,7 +131,10 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
     return new HttpProblem(status, detail, more);
   }
 
-  /** The response, with a body of type {@code application/problem+json}. */
+  /**
+   * Returns the HTTP response for this problem, with a body of type {@code
+   * application/problem+json}.
+   */
   public HttpResponse response() {
     var details =
         new ProblemDetails(

@@ -16,14 +16,15 @@ import java.util.TreeSet;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The access settings of the server, from the sections {@code pekko-raft.http} and {@code
- * pekko-raft.tls}.
+ * The settings that control access to a server that {@link RaftHttp} starts. They are read from the
+ * configuration sections {@code pekko-raft.http} and {@code pekko-raft.tls}.
  *
- * @param token the token that admin requests need; empty when they need none
- * @param allowedHosts the names of this server besides those of the loopback interface
- * @param tls the keys and certificates for the connections; empty without encryption
- * @param probesPort the port of a second listener without TLS, for health checks and metrics only;
- *     0 for none
+ * @param token the token that admin requests must present, or empty if no token is required
+ * @param allowedHosts the host names that are accepted in the {@code Host} header in addition to
+ *     the loopback names. They are checked only if there is no token
+ * @param tls the keys and certificates for HTTPS, or empty if connections are not encrypted
+ * @param probesPort the port of a second server without TLS that serves only health checks and
+ *     metrics, or 0 if there is no second server
  */
 record HttpSettings(
     Optional<AdminToken> token,
@@ -33,7 +34,9 @@ record HttpSettings(
   private static final String SECTION = "pekko-raft.http";
 
   /**
-   * @throws IllegalArgumentException when a setting or a file is invalid
+   * Reads the settings from the configuration, including the files that it refers to.
+   *
+   * @throws IllegalArgumentException if a setting or a file is invalid
    */
   static HttpSettings of(Config config) {
     return new HttpSettings(
@@ -44,9 +47,10 @@ record HttpSettings(
   }
 
   /**
-   * Requires an admin token if other machines can reach the server.
+   * Checks that an admin token is configured if other machines may be able to reach the server, and
+   * returns these settings.
    *
-   * @throws IllegalArgumentException when {@code host} is not a loopback address and there is no
+   * @throws IllegalArgumentException if {@code host} is not a loopback address and there is no
    *     token
    */
   HttpSettings requireTokenUnlessLoopback(String host) {
@@ -64,8 +68,8 @@ record HttpSettings(
   }
 
   /**
-   * If there is no admin token, accepts only requests whose {@code Host} header names this server;
-   * see {@link AllowedHosts}.
+   * Wraps a route so that it accepts only requests whose {@code Host} header names this server (see
+   * {@link AllowedHosts}). If an admin token is configured, returns the route unchanged.
    *
    * @param host the name or address on which the server listens
    */
@@ -82,7 +86,8 @@ record HttpSettings(
     try {
       return InetAddress.getByName(host).isLoopbackAddress();
     } catch (UnknownHostException e) {
-      // The name may later resolve to an address that other machines can reach.
+      // Treat an unknown name as not loopback, because it may later resolve to an address that
+      // other machines can reach.
       return false;
     }
   }
@@ -103,8 +108,8 @@ record HttpSettings(
 
   private static String readTokenFile(Path file) {
     try {
-      // Files.readString would throw on bytes that are not UTF-8. This constructor accepts them, so
-      // that AdminToken.of can reject the token with a clear message.
+      // Use the String constructor, because Files.readString would throw on bytes that are not
+      // UTF-8. AdminToken.of then rejects such a token with a clearer message.
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
       throw new IllegalArgumentException(

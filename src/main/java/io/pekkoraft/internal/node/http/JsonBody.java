@@ -24,9 +24,13 @@ import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * Reads the body of an admin request. An empty body is an object without fields, and a missing
- * {@code SortedSet} is empty. Unknown fields, nulls, duplicates and values of another type are
- * rejected, because the request would otherwise do something that its sender did not mean.
+ * Parses the JSON body of an admin request into a record. Parsing is strict: unknown fields, nulls,
+ * duplicates and values of the wrong type are rejected, because the request could otherwise do
+ * something that its sender did not intend. For example, a misspelled optional field causes status
+ * 400 instead of being ignored.
+ *
+ * <p>An empty body is read as an object without fields, and a missing field of type {@code
+ * SortedSet} is read as an empty set.
  */
 final class JsonBody {
   static final int MAX_BYTES = 64 * 1024;
@@ -51,8 +55,10 @@ final class JsonBody {
   private JsonBody() {}
 
   /**
-   * @throws ProblemException 400 if the body is not of this type, 413 if it exceeds {@link
-   *     #MAX_BYTES}
+   * Parses the body of the request as a record of the given type.
+   *
+   * @throws ProblemException with status 400 if the body does not match the type, or with status
+   *     413 if the body exceeds {@link #MAX_BYTES}
    */
   static <T extends Record> T of(HttpRequest request, Class<T> type) {
     var object = parse(request);
@@ -73,7 +79,7 @@ final class JsonBody {
   }
 
   private static ObjectNode parse(HttpRequest request) {
-    // RequestBodyLimit has read the body into memory.
+    // The cast is safe, because RequestBodyLimit has already read the body into memory.
     var bytes = ((HttpEntity.Strict) request.entity()).getData().toArray();
     if (bytes.length > MAX_BYTES) {
       throw new ProblemException(

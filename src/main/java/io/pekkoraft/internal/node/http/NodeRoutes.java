@@ -19,15 +19,21 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes for everything on a node. Each request finds the groups and the event store anew, so
- * they may start after the server. Applications use {@code RaftManagement}.
+ * Combines the HTTP routes of a node: status, administration, backups, monitoring and the web
+ * pages. Applications obtain these routes through {@code RaftManagement}.
+ *
+ * <p>The Raft groups and the event store (the replicated journal) are looked up again for each
+ * request, so they may start after the HTTP server.
  */
 @InternalApi
 public final class NodeRoutes extends AllDirectives {
   /** The maximum size of a request body. */
   public static final long MAX_BODY_BYTES = JsonBody.MAX_BYTES;
 
-  /** The first segments of the paths that belong to these routes. */
+  /**
+   * The first path segments that these routes handle. Any other path is rejected in Pekko HTTP's
+   * sense, so that the server's other routes can handle it.
+   */
   private static final Set<String> ROOTS = Set.of("raft", "console", "health", "metrics");
 
   private final ActorSystem<?> system;
@@ -39,10 +45,11 @@ public final class NodeRoutes extends AllDirectives {
   }
 
   /**
-   * Creates the routes, which any server may bind.
+   * Creates the routes of a node. They include their own token check, error handling and body size
+   * limit, so any Pekko HTTP server may bind them.
    *
-   * @param pages the web pages, and the routes of their data
-   * @param readOnly whether to refuse all changes
+   * @param pages the routes of the web pages and of the data that the pages load
+   * @param readOnly whether to reject all requests for changes
    */
   public static Route of(ActorSystem<?> system, Route pages, boolean readOnly) {
     return new NodeRoutes(system).route(pages, readOnly);
@@ -131,7 +138,11 @@ public final class NodeRoutes extends AllDirectives {
     return complete(HttpProblem.of(StatusCodes.NOT_FOUND, text).response());
   }
 
-  /** A request must not start the event groups in an application that has none. */
+  /**
+   * Returns the routes that use the event store, or a route that responds with status 404 if this
+   * node runs no event store. The check must come first, because creating the routes would start
+   * the event store in an application that does not use it.
+   */
   private Route eventStore() {
     if (!monitor.hasEventStore()) {
       return noEventStore();

@@ -22,29 +22,40 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes that show and control the placement: which nodes have the replicas of each event
- * group.
+ * The HTTP routes that show and control the placement, which is the assignment of the replicas of
+ * each Raft group to cluster nodes. Most routes delegate to {@link PlacementAdmin}. The routes for
+ * upgrades and for erasing deleted data from disk are also here.
+ *
+ * <p>All paths are under {@code /raft/placement}. Each description starts with the JSON body, if
+ * there is one, and a question mark denotes an optional field. The following routes respond with
+ * the current placement, in which the requested change may not be visible yet:
  *
  * <pre>
- *   GET  /raft/placement          the replicas and leaders of each node, and the moves
- *   POST /raft/placement/drain    {"node": NAME} moves all replicas of a node to other nodes
- *   POST /raft/placement/undrain  {"node": NAME} lets the node have replicas again
- *   POST /raft/placement/replicas {"replicas": N} changes the number of replicas of all groups
- *   POST /raft/placement/pause    prevents new moves and leadership transfers
- *   POST /raft/placement/resume   ends the pause
- *   POST /raft/placement/declare-lost   {"node": NAME} recreates the replicas of a dead node
- *   POST /raft/placement/recovery-plan  {"lost": [NAME]} returns a plan, and changes nothing
- *   POST /raft/placement/recover        {"lost": [NAME], "plan": ID} carries the plan out
- *   POST /raft/placement/delete-group   {"group": NAME, "inUse": false} deletes a machine group
- *   GET  /raft/placement/upgrade        returns the format versions of the cluster and its nodes
- *   POST /raft/placement/finalize       finalizes an upgrade, and returns the format versions
- *   POST /raft/placement/erase          {"id": UUID, "entity"?, "namespace"?, "force"?} all nodes erase deleted data; returns their progress
- *   POST /raft/placement/erasure        {"id": UUID} only returns the progress
- *   POST /raft/placement/release-outvoted  {"node": NAME} lets the node delete its outvoted files
+ *   GET  /              returns the replicas and leaders of each node, and the current moves
+ *   POST /drain         {"node": NAME} moves all replicas of a node to other nodes
+ *   POST /undrain       {"node": NAME} allows a drained node to hold replicas again
+ *   POST /replicas      {"replicas": N} changes the number of replicas of all groups
+ *   POST /pause         prevents new replica moves and leadership transfers
+ *   POST /resume        allows replica moves and leadership transfers again
+ *   POST /declare-lost  {"node": NAME} re-creates the replicas of a dead node on other nodes
+ *   POST /recover       {"lost": [NAME], "plan": ID} executes a plan from /recovery-plan
  * </pre>
  *
- * <p>Every other successful response contains the placement. The requested change may not be
- * visible in it yet.
+ * <p>The remaining routes have their own response types:
+ *
+ * <pre>
+ *   POST /recovery-plan     {"lost": [NAME]} returns a plan for recovering the groups that have
+ *                           lost their quorum, and changes nothing
+ *   POST /delete-group      {"group": NAME, "inUse": false} deletes a machine group, which is a
+ *                           group that runs an application's state machine
+ *   GET  /upgrade           returns the format versions of the cluster and its nodes
+ *   POST /finalize          finalizes an upgrade, and returns the format versions
+ *   POST /erase             {"id": UUID, "entity"?, "namespace"?, "force"?} makes all nodes remove
+ *                           deleted data from their files, and returns their progress
+ *   POST /erasure           {"id": UUID} returns the progress of an earlier /erase request
+ *   POST /release-outvoted  {"node": NAME} allows a node to delete the files that it has kept of
+ *                           replicas whose data differed from the majority
+ * </pre>
  */
 final class PlacementRoute extends AdminDirectives {
   private final ActorSystem<?> system;
@@ -144,7 +155,11 @@ final class PlacementRoute extends AdminDirectives {
     return () -> answer(withProblems(action));
   }
 
-  /** An operation may throw, or return a failure. */
+  /**
+   * Runs an operation, and maps an {@link IllegalArgumentException} to status 422 and an {@link
+   * IllegalStateException} to status 503. The mapping applies whether the operation throws the
+   * exception or returns a failed stage.
+   */
   private static CompletionStage<?> withProblems(Supplier<CompletionStage<?>> action) {
     var result = CompletableFuture.completedStage(null).thenCompose(now -> action.get());
     var refused =

@@ -4,8 +4,8 @@ import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
- * Thrown by a route to end a request with an {@link HttpProblem}. A server that {@link RaftHttp}
- * has started sends the problem as the response.
+ * Thrown by a route to abort a request with an {@link HttpProblem}. A server that {@link RaftHttp}
+ * has started catches the exception and sends the problem as the response.
  */
 public final class ProblemException extends RuntimeException {
   private final transient HttpProblem problem;

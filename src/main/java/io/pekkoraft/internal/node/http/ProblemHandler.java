@@ -18,7 +18,11 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Converts each exception, rejection and timeout of the inner route to an {@link HttpProblem}. */
+/**
+ * Wraps a route so that each of its exceptions, rejections and request timeouts produces an {@link
+ * HttpProblem} response. Clients therefore receive all errors in one JSON format. An unexpected
+ * exception is logged, and the client receives status 500 without the exception's message.
+ */
 final class ProblemHandler extends AllDirectives {
   private static final Logger LOG = LoggerFactory.getLogger(ProblemHandler.class);
 
@@ -28,7 +32,7 @@ final class ProblemHandler extends AllDirectives {
         () -> handleExceptions(exceptions(), () -> handleRejections(rejections(), () -> inner)));
   }
 
-  /** The response after the request timeout of Pekko HTTP. */
+  /** Returns the response that is sent when Pekko HTTP's request timeout expires. */
   private static HttpResponse timedOut(HttpRequest request) {
     return HttpProblem.of(
             StatusCodes.GATEWAY_TIMEOUT,
@@ -73,7 +77,8 @@ final class ProblemHandler extends AllDirectives {
               var allowed = new TreeSet<String>();
               rejections.forEach(rejection -> allowed.add(rejection.supported().name()));
               if (allowed.contains("GET")) {
-                // RaftHttp turns on transparent-head-requests, so each GET route also serves HEAD.
+                // List HEAD as allowed too, because RaftHttp enables transparent-head-requests,
+                // with which each GET route also serves HEAD.
                 allowed.add("HEAD");
               }
               return complete(notAllowed(String.join(", ", allowed)).response());
@@ -94,8 +99,8 @@ final class ProblemHandler extends AllDirectives {
   }
 
   /**
-   * Pekko HTTP's own error responses are plain text. This converts one to a problem, with the text
-   * as its {@code detail}.
+   * Converts one of Pekko HTTP's own plain-text error responses to a problem response, with the
+   * text as its {@code detail}. A response that is already a problem is returned unchanged.
    */
   private static HttpResponse asProblem(HttpResponse response) {
     if (!(response.entity() instanceof HttpEntity.Strict strict)

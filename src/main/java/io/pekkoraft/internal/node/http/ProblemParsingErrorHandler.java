@@ -10,12 +10,16 @@ import org.apache.pekko.http.scaladsl.model.StatusCode;
 import org.apache.pekko.http.scaladsl.settings.ServerSettings;
 
 /**
- * Answers with an {@link HttpProblem} when Pekko HTTP can't parse a request, which therefore
- * reaches no route. The class is public only because Pekko HTTP loads it by name.
+ * Responds with an {@link HttpProblem} when Pekko HTTP cannot parse a request. Such a request never
+ * reaches a route, so {@link ProblemHandler} cannot handle it. The class is public only because
+ * Pekko HTTP loads it by name.
  */
 @InternalApi
 public final class ProblemParsingErrorHandler extends ParsingErrorHandler {
-  /** Pekko HTTP loads the handler as a Scala object, whose instance is in a field of this name. */
+  /**
+   * The singleton instance. Pekko HTTP loads the handler as a Scala object, and therefore expects
+   * the instance in a field with this name.
+   */
   public static final ProblemParsingErrorHandler MODULE$ = new ProblemParsingErrorHandler();
 
   private ProblemParsingErrorHandler() {}

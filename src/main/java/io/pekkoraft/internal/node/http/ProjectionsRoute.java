@@ -29,24 +29,35 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes of {@link ProjectionAdmin}. Each POST has the parameter {@code name}, and needs the
- * admin token. The keys of rows stay in the body, because proxies log URLs.
+ * The HTTP routes with which an operator inspects and controls projections and their views. A view
+ * is a set of tables in the event store that a projection fills. {@link ProjectionAdmin} performs
+ * the changes and describes each of them.
+ *
+ * <p>{@code GET /raft/projections} lists all projections. It requires no admin token, so its
+ * response omits texts that come from the application. The other routes use POST, are under {@code
+ * /raft/projections/}, identify the projection by the query parameter {@code name}, and require the
+ * admin token, if one is configured. Row keys are sent in the body, because they may be personal
+ * data and proxies log URLs.
+ *
+ * <p>The table shows the fields of each JSON body, with a question mark for an optional field, and
+ * the typical error status:
  *
  * <pre>
- *   GET  /raft/projections                                            without texts of the application
- *   POST /raft/projections/status
- *   POST /raft/projections/pause, resume   {"instance"?}
- *   POST /raft/projections/rebuild         {"force"?}                 409 if events may be missing
- *   POST /raft/projections/cancel-rebuild                             409 if none is in progress
- *   POST /raft/projections/finish-rebuild  {"force"?}                 409 also if it lacks a source
- *   POST /raft/projections/roll-back
- *   POST /raft/projections/drop                                       409 if it may run
- *   POST /raft/projections/retire          {"instance", "force"?}     409 if it may run, or is behind
- *   POST /raft/projections/skip            {"instance", "offset"}     409 unless it fails there
- *   POST /raft/projections/skipped
- *   POST /raft/projections/set-offset      {"instance", "after" or "from", "force"?}
- *   POST /raft/projections/rows            {"table"?, "within"?, "prefix"?, "after"?, "limit"?}
- *   POST /raft/projections/row, delete-row {"table"?, "key"}          404 if there is no such row
+ *   status
+ *   pause, resume    {"instance"?}
+ *   rebuild          {"force"?}              409 if the source may no longer have all events
+ *   cancel-rebuild                           409 if no rebuild is in progress
+ *   finish-rebuild   {"force"?}              409 if no rebuild is in progress, or if the rebuild
+ *                                            does not read all sources of the old rows
+ *   roll-back
+ *   drop                                     409 unless each instance is paused or stopped
+ *   retire           {"instance", "force"?}  409 if the instance may still be running, or has
+ *                                            unprocessed events
+ *   skip             {"instance", "offset"}  409 unless the instance is failing at this offset
+ *   skipped
+ *   set-offset       {"instance", "after" or "from", "force"?}
+ *   rows             {"table"?, "within"?, "prefix"?, "after"?, "limit"?}
+ *   row, delete-row  {"table"?, "key"}       404 if there is no such row
  * </pre>
  */
 final class ProjectionsRoute extends AdminDirectives {
@@ -108,7 +119,8 @@ final class ProjectionsRoute extends AdminDirectives {
   }
 
   private CompletionStage<?> skipped(String name, NoFields request) {
-    // The count is read first, so that a new skip does not look as if the list were full.
+    // Read the total count before the list. In the opposite order, an event that is skipped between
+    // the two reads would make the count exceed the list, as if the list had been truncated.
     return admin
         .status(name)
         .thenCompose(
@@ -151,7 +163,11 @@ final class ProjectionsRoute extends AdminDirectives {
             });
   }
 
-  /** The store's own refusal would be logged with the key. */
+  /**
+   * Returns the parts of a row key, or fails the request with status 400 if a part is null or is
+   * not valid Unicode. The store would also reject such a key, but its error would be logged with
+   * the key, which may be personal data.
+   */
   private static List<String> validKey(List<String> parts) {
     for (var part : parts) {
       require(

@@ -21,29 +21,37 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.http.javadsl.settings.ServerSettings;
 import scala.concurrent.duration.FiniteDuration;
 
-/** Starts an HTTP server for a route. The server sends every error as an {@link HttpProblem}. */
+/**
+ * Starts a Pekko HTTP server for a route, and adds what the library's routes rely on: the check of
+ * the admin token, protection against requests from foreign web pages, a body size limit, and
+ * optional TLS. The server sends every error as an {@link HttpProblem}.
+ */
 public final class RaftHttp {
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(15);
 
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(1);
 
   /**
-   * Added to the timeout of a membership change to get the minimum idle timeout. It covers the
-   * steps before the change, such as starting new peers.
+   * The margin that is added to the timeout of a membership change to obtain the server's minimum
+   * idle timeout. The margin covers the steps that precede the change, such as starting new peers.
    */
   private static final Duration CHANGE_MARGIN = Duration.ofSeconds(15);
 
   /**
-   * The Pekko HTTP settings that the routes need.
+   * The Pekko HTTP settings that the routes depend on. They override the application's
+   * configuration.
    *
    * <ul>
    *   <li>The send buffer is small. Linux would otherwise buffer megabytes for a client that has
-   *       stopped reading, and a stream of events would not notice that for minutes.
-   *   <li>A chunk may be as large as a whole body; {@link RequestBodyLimit} limits the body.
-   *   <li>Headers are not parsed, because Pekko HTTP would return a parsed header in another form
-   *       than the client sent.
-   *   <li>After a rejected body, Pekko HTTP would reset the connection within 100 ms. A cold or
-   *       busy node takes longer to send the error.
+   *       stopped reading, and a route that streams events would not notice the stalled client for
+   *       minutes.
+   *   <li>A chunk may be as large as a whole body, because {@link RequestBodyLimit} limits the
+   *       body.
+   *   <li>Headers are not parsed into their model classes, because Pekko HTTP would return a parsed
+   *       header in a different form than the client sent.
+   *   <li>Stream cancellation is delayed by 3 seconds. After a body is rejected, Pekko HTTP would
+   *       otherwise reset the connection within 100 ms, and a node that is busy or has just started
+   *       needs longer to send the error response.
    * </ul>
    */
   private static final String SETTINGS =
@@ -67,7 +75,10 @@ public final class RaftHttp {
 
   private RaftHttp() {}
 
-  /** Signals that the server can't listen on {@code pekko-raft.http.probes-port}. */
+  /**
+   * Signals that the server cannot listen on {@code pekko-raft.http.probes-port}, the separate port
+   * for health checks and metrics.
+   */
   public static final class ProbesBindException extends BindException {
     private ProbesBindException(int port, String reason) {
       super(
@@ -79,20 +90,24 @@ public final class RaftHttp {
   }
 
   /**
-   * Starts a server with the settings of {@code pekko.http.server}, but overrides those that the
-   * routes depend on. {@code pekko-raft.tls} configures TLS with client certificates; {@code
-   * pekko-raft.http} configures the admin token and, without a token, the allowed host names. The
-   * server also has the routes {@code /health} and {@code /metrics}. If {@code
-   * pekko-raft.http.probes-port} is set, a second server on that port has only these routes,
+   * Starts a server for the given route. The server uses the settings of {@code pekko.http.server},
+   * except for a few that the routes depend on. {@code pekko-raft.tls} configures TLS with client
+   * certificates. {@code pekko-raft.http} configures the admin token, and the host names that are
+   * allowed if there is no token.
+   *
+   * <p>The server also serves the routes {@code /health} and {@code /metrics}. If {@code
+   * pekko-raft.http.probes-port} is set, a second server on that port serves only these two routes,
    * without TLS.
    *
    * @param host the name or address on which the server listens
-   * @param port 0 for any free port
-   * @param maxBodyBytes the maximum size of a request body in bytes; a larger body gets status 413
-   * @return the binding; fails when the server can't listen on one of its ports. The root cause
-   *     tells why; for the probes port, it is a {@link ProbesBindException}
-   * @throws IllegalArgumentException when a setting is invalid, or when other machines can reach
-   *     {@code host} and there is no admin token
+   * @param port the port on which the server listens, or 0 for any free port
+   * @param maxBodyBytes the maximum size of a request body in bytes. A larger body is rejected with
+   *     status 413
+   * @return the binding of the main server. The stage fails if either server cannot listen on its
+   *     port, and the root cause of the failure gives the reason. For the probes port, the cause is
+   *     a {@link ProbesBindException}
+   * @throws IllegalArgumentException if a setting is invalid, or if other machines may be able to
+   *     reach {@code host} and there is no admin token
    */
   public static CompletionStage<ServerBinding> bind(
       ActorSystem<?> system, String host, int port, Route route, long maxBodyBytes) {
@@ -143,9 +158,9 @@ public final class RaftHttp {
   }
 
   /**
-   * The server settings. Pekko HTTP's idle timeout also closes connections that are waiting for a
-   * response, so this method raises it, if necessary, above the timeout of a membership change. No
-   * other request takes as long.
+   * Returns the Pekko HTTP settings for the server. Pekko HTTP's idle timeout also closes
+   * connections that are waiting for a response. If necessary, this method therefore raises the
+   * idle timeout above the timeout of a membership change, which is the longest-running request.
    */
   static ServerSettings settings(Config config) {
     var settings = ServerSettings.create(ConfigFactory.parseString(SETTINGS).withFallback(config));
@@ -162,7 +177,10 @@ public final class RaftHttp {
     return new ProblemHandler().around(bodyLimit.aroundExcept(ArchiveRoute.UNDELETE_PATH, route));
   }
 
-  /** {@code https} when {@link #bind} uses TLS, else {@code http}. */
+  /**
+   * Returns {@code https} if {@link #bind} uses TLS in this actor system, and {@code http}
+   * otherwise.
+   */
   public static String scheme(ActorSystem<?> system) {
     return TlsSettings.of(system.settings().config()).filter(TlsSettings::http).isPresent()
         ? "https"

@@ -7,16 +7,16 @@ import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** Responses with a JSON body. */
+/** Creates HTTP responses with a JSON body. */
 public final class RaftJson {
   private RaftJson() {}
 
-  /** A new, empty JSON object. */
+  /** Returns a new, empty JSON object. */
   public static ObjectNode object() {
     return JsonNodeFactory.instance.objectNode();
   }
 
-  /** A response with status 200 and the JSON of {@code value} as its body. */
+  /** Returns a response with status 200 whose body is {@code value} serialized as JSON. */
   public static HttpResponse ok(Object value) {
     return HttpResponse.create()
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, AdminJson.write(value)));

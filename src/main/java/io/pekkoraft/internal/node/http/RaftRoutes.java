@@ -41,25 +41,28 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes under {@code /raft}, for the status and the administration of a group.
+ * The HTTP routes that show the status of a Raft group and administer the group. They delegate to
+ * the group's {@link RaftAdmin}. A peer is one member of a group.
  *
  * <pre>
- *   GET  /raft/status        the status of the leader, or of the peer ?peer=p2
- *   GET  /raft/explain       why peers make no progress
- *   GET  /raft/members       the members of the group and the version of the configuration
- *   POST /raft/members       changes the members
- *   POST /raft/transfer      transfers leadership
- *   POST /raft/snapshot      takes snapshots
- *   POST /raft/skip-entry    makes all peers skip a command that none of them can apply
+ *   GET  /raft/status       returns the status of the leader, or of one peer with ?peer=p2
+ *   GET  /raft/explain      explains why peers are making no progress
+ *   GET  /raft/members      returns the members of the group and the version of the configuration
+ *   POST /raft/members      changes the members
+ *   POST /raft/transfer     transfers leadership
+ *   POST /raft/snapshot     makes one or all peers take a snapshot
+ *   POST /raft/skip-entry   makes all peers skip a command that none of them can apply
  * </pre>
  *
- * <p>The routes of {@code RaftManagement} serve all groups of a node. If there are several, the
- * parameter {@code ?group=events-7} selects one. {@code skip-entry} names the group in its body.
+ * <p>When the routes are obtained through {@code RaftManagement}, they serve all groups of a node.
+ * If the node has several groups, a query parameter such as {@code ?group=events-7} selects the
+ * group. The exception is {@code skip-entry}, which names the group in its body.
  */
 public final class RaftRoutes extends AdminDirectives {
   /**
-   * Shorter than Pekko HTTP's default request timeout, so that the client gets the error of the
-   * snapshot request instead of a generic HTTP timeout.
+   * How long to wait for a peer to take a snapshot. The value is below Pekko HTTP's default request
+   * timeout, so that the client receives the error of the snapshot request instead of a generic
+   * HTTP timeout.
    */
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(15);
 
@@ -85,7 +88,10 @@ public final class RaftRoutes extends AdminDirectives {
     this.spawn = spawn;
   }
 
-  /** Creates the routes for the groups that a node has at the time of each request. */
+  /**
+   * Creates the routes for all groups of a node. The groups are looked up for each request, so
+   * groups that start later are included.
+   */
   static Route ofAllGroups(ActorSystem<?> system) {
     var monitor = ClusterMonitor.get(system);
     var admins = new ConcurrentHashMap<String, RaftAdmin>();
@@ -100,9 +106,11 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * Creates the routes, which must be bound by {@link RaftHttp}.
+   * Creates the routes for a single group. The routes must be bound by {@link RaftHttp}, which
+   * provides the check of the admin token.
    *
-   * @param spawn starts a new peer before it is added, as {@link RaftAdmin#spawnPeer} does
+   * @param spawn starts a new peer before it is added to the group, as {@link RaftAdmin#spawnPeer}
+   *     does
    */
   public static Route of(RaftGroup group, Function<PeerId, CompletionStage<Done>> spawn) {
     var admin = group.admin();
@@ -121,7 +129,8 @@ public final class RaftRoutes extends AdminDirectives {
                     () ->
                         concat(
                             query(admin -> answer(admin.members().thenApply(GroupMembers::of))),
-                            // The change has its own timeout.
+                            // Disable the HTTP request timeout, because a membership change has its
+                            // own timeout.
                             withoutRequestTimeout(() -> adminAction(this::changeMembers)))),
                 path("transfer", () -> adminAction(this::transfer)),
                 path("snapshot", () -> adminAction(this::takeSnapshots)),
@@ -199,8 +208,8 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * The status of the given peer, or else of the leader. If no leader answers, returns the status
-   * of a peer with the highest term.
+   * Responds with the status of the given peer, or of the leader if no peer is given. If no leader
+   * responds, the status of a peer with the highest term is used.
    */
   private Route status(RaftAdmin admin, Optional<String> peer, StatusRedaction redaction) {
     var statusRequest =
@@ -257,7 +266,8 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * Starts new peers, unless the change is based on an outdated configuration and will be refused.
+   * Starts the peers that a membership change adds to the group. Starts no peer if the change is
+   * based on an outdated configuration, because the change will then be rejected.
    */
   private CompletionStage<Done> spawnNewPeers(
       VersionedConfiguration current, MembershipChange change) {

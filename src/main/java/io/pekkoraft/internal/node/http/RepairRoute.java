@@ -26,14 +26,18 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes that delete and replace stored data. They need the admin token, if one is set. A
- * refused change is part of a response with status 200; status 409 concerns the whole request.
+ * The HTTP routes with which an operator deletes stored data of entities (a cleanup) or replaces
+ * the payload of an event. Each operation has a preview, which reports its effects and risks
+ * without changing anything. All routes require the admin token, if one is configured.
+ *
+ * <p>If an individual change is rejected as too risky, the response has status 200 and reports the
+ * rejection in its body. Status 409 means that the request as a whole has failed.
  *
  * <pre>
- *   POST /raft/entities/preview-cleanup      a {@link PreviewRequest}
- *   POST /raft/entities/cleanup              a {@link CleanupRequest}
- *   POST /raft/entities/preview-replacement  a {@link ReplaceRequest}
- *   POST /raft/entities/replacement          the same
+ *   POST /raft/entities/preview-cleanup      body: a {@link PreviewRequest}
+ *   POST /raft/entities/cleanup              body: a {@link CleanupRequest}
+ *   POST /raft/entities/preview-replacement  body: a {@link ReplaceRequest}
+ *   POST /raft/entities/replacement          body: a {@link ReplaceRequest}
  * </pre>
  */
 final class RepairRoute extends AdminDirectives {
@@ -58,7 +62,8 @@ final class RepairRoute extends AdminDirectives {
             concat(
                 path("preview-cleanup", () -> adminRead(preview)),
                 path("cleanup", () -> adminPost(cleanup)),
-                // It deserializes the caller's bytes, which a read-only server must not do.
+                // Treat this preview as a change, because it deserializes bytes from the caller,
+                // which a read-only server must not do.
                 path(
                     "preview-replacement",
                     () -> adminPost(AuditLog.WITHOUT_BODY, previewReplacement)),

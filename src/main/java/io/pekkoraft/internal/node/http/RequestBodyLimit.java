@@ -19,11 +19,13 @@ import org.apache.pekko.stream.Materializer;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Reads the whole body of a request into memory for the inner route, and rejects bodies that are
- * too large. An oversized body is usually read and discarded before the response is sent, because
- * some clients report a broken connection if the response arrives while they are still sending. The
+ * Wraps a route so that the whole request body is read into memory before the route runs. A body
+ * that is too large is rejected with status 413.
+ *
+ * <p>An oversized body is usually read and discarded before the response is sent, because some
+ * clients report a broken connection if the response arrives while they are still sending. The
  * response is sent earlier if the body exceeds {@link #MAX_READ_FACTOR} times the limit, or if the
- * client has announced an oversized body and waits for {@code 100 Continue}.
+ * client has announced an oversized body and is waiting for {@code 100 Continue}.
  */
 final class RequestBodyLimit extends AllDirectives {
   /** An oversized body is read and discarded only up to this multiple of {@code maxBytes}. */
@@ -33,7 +35,9 @@ final class RequestBodyLimit extends AllDirectives {
   private final Duration timeout;
 
   /**
-   * @param maxBytes the maximum size of a body
+   * Creates a limit on the size of a request body and on the time to receive it.
+   *
+   * @param maxBytes the maximum size of a body in bytes
    * @param timeout the maximum time to receive a body
    */
   RequestBodyLimit(long maxBytes, Duration timeout) {
@@ -42,7 +46,8 @@ final class RequestBodyLimit extends AllDirectives {
   }
 
   /**
-   * Like {@link #around}, but leaves the body of one path unread, for a route with its own limit.
+   * Wraps a route like {@link #around}, but does not read or limit the bodies of requests for
+   * {@code path}. The route for that path must apply its own limit.
    */
   Route aroundExcept(String path, Route inner) {
     var limited = around(inner);
@@ -93,7 +98,10 @@ final class RequestBodyLimit extends AllDirectives {
     return HttpEntities.create(entity.getContentType(), buffer.bytes);
   }
 
-  /** Collects the parts of a body. Beyond {@code maxBytes}, it only counts their size. */
+  /**
+   * Accumulates the chunks of a request body. Once the body exceeds {@code maxBytes}, the buffer
+   * discards the bytes and only counts them.
+   */
   private final class BodyBuffer {
     private ByteString bytes = ByteString.emptyByteString();
     private long size;

@@ -16,13 +16,14 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Serves the files of a web page. Browsers load them anew with each page, so that the scripts
- * always match the version of the server.
+ * Serves the static files of a web page, such as the console, from resources on the class path.
+ * Browsers are told not to reuse cached files without asking the server, so that the scripts always
+ * match the server's version.
  */
 public final class StaticFiles extends AllDirectives {
   /**
-   * The headers of each file. They forbid scripts of other origins, inline scripts and embedding in
-   * frames.
+   * The response headers that are sent with each file. They forbid inline scripts, scripts from
+   * other origins, and embedding the page in a frame.
    */
   private static final List<HttpHeader> HEADERS =
       List.of(
@@ -42,15 +43,17 @@ public final class StaticFiles extends AllDirectives {
   /**
    * Loads the files into memory.
    *
-   * @param owner the class whose package has the files as resources
+   * @param owner the class whose package contains the files as resources
    * @param names the names of the files
-   * @throws IllegalStateException when a file is missing or its type is unknown
+   * @throws IllegalStateException if a file is missing or its content type is unknown
    */
   public StaticFiles(Class<?> owner, List<String> names) {
     names.forEach(name -> files.put(name, read(owner, name)));
   }
 
-  /** The route that returns a file; 404 when there is none of that name. */
+  /**
+   * Returns a route that responds with the named file, or with status 404 if there is no such file.
+   */
   public Route file(String name) {
     var file = files.get(name);
     return file == null

@@ -17,18 +17,26 @@ import java.util.Set;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * Removes what only a request with the admin token may see from a status. That is each path and
- * each text that may quote an exception, which may in turn quote a path or the application's data.
- * Numbers, states, and names from the code or the configuration stay.
+ * Removes sensitive texts from a status before it is sent to a client that is not authorized to
+ * read the application's data. The status and health routes require no admin token, so any client
+ * that can reach the server can call them.
  *
- * @param isActive false if everything stays
+ * <p>File paths are removed, and so is every text that may quote an exception, because an exception
+ * message may contain a path or application data. Numbers, states, and names that come from the
+ * code or the configuration are kept. For example, a problem that quotes the exception of a failed
+ * peer is reduced to "has failed", with advice to look in the node's log.
+ *
+ * @param isActive true if sensitive texts are removed, and false if the client may see everything
  */
 record StatusRedaction(boolean isActive) {
   private static final String HIDDEN = "(needs the admin token)";
   private static final String ADVICE =
       "The details are in the node's log, and in the response to a request with the admin token.";
 
-  /** The kinds of problems whose texts may quote something, and the texts that replace them. */
+  /**
+   * The kinds of problems whose text may quote an exception, a path or application data, each with
+   * the fixed text that is shown instead.
+   */
   private static final Map<Kind, String> QUOTING =
       Map.ofEntries(
           Map.entry(Kind.PEER_FAILED, "has failed"),
@@ -47,7 +55,10 @@ record StatusRedaction(boolean isActive) {
           Map.entry(Kind.ARCHIVE_REFUSED, "The cluster refuses to write to its archive."),
           Map.entry(Kind.UNKNOWN, "A newer node reports a problem."));
 
-  /** The texts of these kinds are written for the health checks, and say what a node waits for. */
+  /**
+   * The kinds of problems for which only the advice is replaced. Their main text is written for the
+   * health checks and only describes what a node is waiting for, so any client may see it.
+   */
   private static final Set<Kind> QUOTING_IN_ADVICE = Set.of(Kind.NOT_STARTED, Kind.NOT_READY);
 
   static StatusRedaction of(HttpRequest request) {

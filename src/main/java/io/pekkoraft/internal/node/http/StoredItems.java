@@ -17,9 +17,17 @@ import io.pekkoraft.internal.store.client.StoredValues;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes stored values readable for a response. Runs the application's serializers. */
+/**
+ * Converts stored events, snapshots and durable states to the readable form that {@link
+ * EntitiesRoute} sends to an operator. A payload is shown as JSON if possible, and otherwise as the
+ * text of the deserialized object. The conversion may therefore run the application's serializers.
+ */
 final class StoredItems {
-  /** A look at a snapshot of 72 MiB must not exhaust the heap of a serving node. */
+  /**
+   * The maximum size of a payload that is included in a response. Without this limit, displaying a
+   * large snapshot, such as one of 72 MiB, could exhaust the heap of a node that is serving the
+   * application.
+   */
   private static final int MAX_SHOWN_BYTES = 4 << 20;
 
   private StoredItems() {}

@@ -10,8 +10,9 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Runs the checks of {@link Health} for Pekko Management. Pekko Management runs them even if the
- * library is only on the class path, so they pass as long as the application does not use it.
+ * Runs the checks of {@link Health} for Pekko Management. Pekko Management calls the checks
+ * whenever this library is on the class path, so they always pass while the application has not
+ * started to use the library.
  */
 final class HealthChecks {
   private HealthChecks() {}

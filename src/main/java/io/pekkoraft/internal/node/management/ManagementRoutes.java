@@ -12,8 +12,8 @@ import org.apache.pekko.management.javadsl.ManagementRouteProvider;
 import org.apache.pekko.management.javadsl.ManagementRouteProviderSettings;
 
 /**
- * Adds {@link RaftManagement#route} to Pekko Management, under {@code /pekko-raft}. It is
- * configured in {@code reference.conf}.
+ * Adds the routes of {@link RaftManagement#route} to Pekko Management's server, under the path
+ * {@code /pekko-raft}. This provider is registered in {@code reference.conf}.
  */
 public final class ManagementRoutes implements ManagementRouteProvider {
   private final ActorSystem<?> system;

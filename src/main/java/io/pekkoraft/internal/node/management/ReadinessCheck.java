@@ -5,11 +5,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorSystem;
 
-/** {@link Health#ready()} as a check for Pekko Management, configured in {@code reference.conf}. */
+/**
+ * Exposes {@link Health#ready()} as a readiness check of Pekko Management. The check is registered
+ * in {@code reference.conf}.
+ */
 public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> {
   private final ActorSystem system;
 
-  /** Called by Pekko Management. */
+  /** Creates the check. Pekko Management calls this constructor by reflection. */
   public ReadinessCheck(ActorSystem system) {
     this.system = system;
   }

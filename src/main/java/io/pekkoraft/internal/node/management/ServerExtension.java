@@ -15,8 +15,10 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the server of {@code pekko-raft.http.port} with the actor system. Every actor system loads
- * this class, so it must not load Pekko HTTP while the setting is off.
+ * A Pekko extension that starts the library's HTTP server (console, admin routes and monitoring)
+ * when the actor system starts, if {@code pekko-raft.http.port} is set. Every actor system loads
+ * this class, and Pekko HTTP is an optional dependency, so the class must not load Pekko HTTP if
+ * the setting is {@code off}.
  */
 public final class ServerExtension extends AbstractExtensionId<Extension> {
   private static final String PORT = "pekko-raft.http.port";

@@ -6,12 +6,13 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorSystem;
 
 /**
- * {@link Health#started()} as a check for Pekko Management, configured in {@code reference.conf}.
+ * Exposes {@link Health#started()} as a startup check of Pekko Management. The check is registered
+ * in {@code reference.conf}.
  */
 public final class StartupCheck implements Supplier<CompletionStage<Boolean>> {
   private final ActorSystem system;
 
-  /** Called by Pekko Management. */
+  /** Creates the check. Pekko Management calls this constructor by reflection. */
   public StartupCheck(ActorSystem system) {
     this.system = system;
   }

@@ -33,8 +33,14 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Reads the stored entities of one namespace for an operator, from any node. No handler runs, so an
- * entity need not be started, and its classes need not exist. Thread-safe; callbacks may block.
+ * Reads the events, snapshots and durable states of entities directly from the event store (the
+ * replicated journal), for inspection by an operator. The admin HTTP routes and {@code
+ * StoredEntities} use this class. It works on any node, and reads one namespace, which is the set
+ * of persistence ids and tags of one tenant.
+ *
+ * <p>No event handler runs, so an entity does not have to be started, and its classes do not have
+ * to be on the class path. The class is thread-safe. The returned stages complete on a dispatcher
+ * on which callbacks may block.
  */
 public final class EntityReader {
   /** The maximum {@code limit} of a page. */
@@ -48,10 +54,10 @@ public final class EntityReader {
   private final PayloadCodec codec;
 
   /**
-   * A page of {@link #findEvents}.
+   * One page of the results of {@link #findEvents}.
    *
-   * @param events in the order of their offsets. There may be none, although a page follows
-   * @param next the {@code afterOffset} of the next page; empty if this is the last
+   * @param events the events, ordered by offset. The list may be empty even if another page follows
+   * @param next the {@code afterOffset} for the next page, or empty if this is the last page
    */
   public record FoundEvents(List<StoredEvent> events, OptionalLong next) {}
 
@@ -64,12 +70,15 @@ public final class EntityReader {
     this.codec = new PayloadCodec(system);
   }
 
-  /** Reads the default namespace. */
+  /** Returns a reader for the default namespace. */
   public static EntityReader of(ActorSystem<?> system) {
     return new EntityReader(system, Namespace.DEFAULT);
   }
 
-  /** The page that {@code StoredEntities.ids} describes. */
+  /**
+   * Returns a page of the persistence ids that start with {@code prefix}, have stored something,
+   * and are not deleted. {@code StoredEntities.ids} describes the order and the parameters.
+   */
   public CompletionStage<List<String>> ids(String prefix, Optional<String> after, int limit) {
     requirePageSize(limit);
     return forCaller(
@@ -78,19 +87,20 @@ public final class EntityReader {
   }
 
   /**
-   * The sorted names of all namespaces in the store, apart from the default one. A namespace stays
-   * in the list while the store keeps the sequence number of one of its deleted entities.
+   * Returns the sorted names of all namespaces in the store, except the default namespace. A
+   * namespace whose entities are all deleted remains listed as long as the store keeps the sequence
+   * number of any of those entities.
    */
   public CompletionStage<List<String>> namespaces() {
     return forCaller(IdListing.namespaces(client, timeout));
   }
 
   /**
-   * A page of the events of an entity, without those that retention has deleted. A page also ends
-   * at about 64 KiB, so only an empty page shows the end.
+   * Returns a page of an entity's events, excluding events that have been deleted. A page is also
+   * limited to about 64 KiB, so only an empty page indicates that there are no more events.
    *
-   * @param fromSequenceNr the lowest sequence number; 1 for the first page
-   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
+   * @param fromSequenceNr the lowest sequence number to return, which is 1 for the first page
+   * @param limit the maximum number of events, from 1 to {@link #MAX_PAGE_SIZE}
    * @throws IllegalArgumentException if {@code limit} is out of range
    */
   public CompletionStage<List<StoredEvent>> events(
@@ -102,10 +112,12 @@ public final class EntityReader {
   }
 
   /**
-   * The newest snapshot of an entity up to a sequence number. Snapshots can be large, so they are
-   * read one at a time: to get all, repeat the call with the number of the result minus one.
+   * Returns the entity's newest snapshot whose sequence number is at most {@code maxSequenceNr}, or
+   * empty if there is no such snapshot. Snapshots can be large, so they are read one at a time. To
+   * read all of them, repeat the call with the sequence number of the previous result minus one.
    *
-   * @param maxSequenceNr inclusive; {@code Long.MAX_VALUE} for the snapshot that a recovery loads
+   * @param maxSequenceNr the inclusive upper bound. Pass {@code Long.MAX_VALUE} for the snapshot
+   *     that the entity would load when it recovers
    */
   public CompletionStage<Optional<StoredSnapshot>> snapshot(
       String persistenceId, long maxSequenceNr) {
@@ -115,7 +127,9 @@ public final class EntityReader {
             .thenApply(found -> found.map(StoredValues::snapshot)));
   }
 
-  /** The durable state of an entity; empty if it has none, or has deleted it. */
+  /**
+   * Returns the durable state of an entity, or empty if the entity has no state or has deleted it.
+   */
   public CompletionStage<Optional<StoredState>> state(String persistenceId) {
     return forCaller(
         ask(new LoadState(namespace.qualify(persistenceId)))
@@ -123,14 +137,14 @@ public final class EntityReader {
   }
 
   /**
-   * A page of the events of a tag or a time range, across entities. A page also ends when it has
-   * about 1 MiB, or when 16 MiB were searched.
+   * Searches the events of all entities by tag and time range, and returns one page of the matches.
+   * A page is also cut off when it holds about 1 MiB, or when 16 MiB have been searched.
    *
-   * @param afterOffset 0 for the first page
-   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
+   * @param afterOffset the offset after which to search, which is 0 for the first page
+   * @param limit the maximum number of events, from 1 to {@link #MAX_PAGE_SIZE}
    * @throws IllegalArgumentException if {@code limit} is out of range
-   * @throws IllegalStateException if this node lacks the plugins of {@code pekko-raft-persistence},
-   *     whose queries and timeout the search uses
+   * @throws IllegalStateException if this node is not configured with the plugins of {@code
+   *     pekko-raft-persistence}. The search uses their queries and their timeout
    */
   public CompletionStage<FoundEvents> findEvents(EventFilter filter, long afterOffset, int limit) {
     requirePageSize(limit);
@@ -142,20 +156,27 @@ public final class EntityReader {
         .thenApplyAsync(events -> new FoundEvents(events, search.next()), callbacks);
   }
 
-  /** The stored object, before any adapter. Throws the serializer's exception if it fails. */
+  /**
+   * Deserializes a payload, and returns the object as it was stored, without applying any event or
+   * snapshot adapter. If deserialization fails, the serializer's exception is thrown.
+   */
   public Object deserialize(StoredPayload stored) {
     return codec.decode(StoredValues.payloadOf(stored));
   }
 
   /**
-   * The payload as JSON, if one of Pekko's Jackson serializers has written it. Its class is not
-   * needed. Throws an unchecked exception if it is malformed, or exceeds 32 MiB uncompressed.
+   * Returns a payload as JSON if it was written by one of Pekko's Jackson serializers, and empty
+   * otherwise. The payload's class does not have to be on the class path. Throws an unchecked
+   * exception if the payload is malformed or exceeds 32 MiB uncompressed.
    */
   public Optional<JsonNode> json(StoredPayload stored) {
     return codec.json(StoredValues.payloadOf(stored));
   }
 
-  /** The name of the group that stores an entity, whether or not it exists. */
+  /**
+   * Returns the name of the Raft group that is responsible for storing an entity. The entity does
+   * not have to exist.
+   */
   public String groupOf(String persistenceId) {
     var slice = Slices.sliceOf(namespace.qualify(persistenceId));
     return Placement.groupName(client.layout().numberOfSlice(slice));

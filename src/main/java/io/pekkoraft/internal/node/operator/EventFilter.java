@@ -4,7 +4,10 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Selects the events that {@link EntityReader#findEvents} returns. Immutable. */
+/**
+ * Selects, by tag and by time range, the events that {@link EntityReader#findEvents} returns. A
+ * filter is immutable, so its methods return modified copies.
+ */
 public final class EventFilter {
   final Optional<String> tag;
   final Instant since;
@@ -19,29 +22,32 @@ public final class EventFilter {
     }
   }
 
-  /** Selects the events of all entities in the namespace. */
+  /** Returns a filter that selects the events of all entities in the reader's namespace. */
   public static EventFilter all() {
     return new EventFilter(Optional.empty(), Instant.MIN, Instant.MAX);
   }
 
-  /** Selects only the events with this tag. It replaces an earlier tag. */
+  /**
+   * Returns a copy that selects only events with the given tag. The tag replaces any tag that was
+   * set earlier.
+   */
   public EventFilter withTag(String newTag) {
     return new EventFilter(Optional.of(newTag), since, until);
   }
 
   /**
-   * Selects only the events whose timestamp is this time or later.
+   * Returns a copy that selects only events whose timestamp is at or after the given time.
    *
-   * @throws IllegalArgumentException if the range would end before it begins
+   * @throws IllegalArgumentException if the time is after the end of the filter's range
    */
   public EventFilter since(Instant time) {
     return new EventFilter(tag, time, until);
   }
 
   /**
-   * Selects only the events whose timestamp is before this time.
+   * Returns a copy that selects only events whose timestamp is before the given time.
    *
-   * @throws IllegalArgumentException if the range would end before it begins
+   * @throws IllegalArgumentException if the time is before the start of the filter's range
    */
   public EventFilter until(Instant time) {
     return new EventFilter(tag, since, time);

@@ -11,12 +11,15 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Shows and controls the placement: which nodes hold the replicas of the event groups. It works on
- * any node. Thread-safe.
+ * Shows and controls the placement, which is the assignment of the event store's replicas to
+ * cluster nodes. The admin HTTP routes use this class. It works on any node, and is thread-safe.
  *
- * <p>Replicas move to new nodes and away from lost ones automatically. The future of each change
- * fails with a {@link io.pekkoraft.RaftException} if the Raft group that stores the placement has
- * no quorum. It fails with an {@link IllegalStateException} until the event store has started on
+ * <p>Replicas are moved to new nodes and away from lost nodes automatically, so an operator needs
+ * this class only to intervene, for example to empty a node before removing it.
+ *
+ * <p>The placement is itself stored in a Raft group, the <em>placement group</em>. The stage that a
+ * change returns fails with a {@link io.pekkoraft.RaftException} if the placement group has no
+ * quorum. It fails with an {@link IllegalStateException} if the event store has not yet started on
  * enough nodes ({@code pekko-raft.placement.replicas}).
  */
 public final class PlacementAdmin {
@@ -27,9 +30,10 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Starts the event store if it does not run yet.
+   * Returns a {@code PlacementAdmin} for the actor system. This starts the event store if it is not
+   * running yet.
    *
-   * @throws IllegalStateException if the actor system runs without a Pekko Cluster
+   * @throws IllegalStateException if the actor system runs without Pekko Cluster
    */
   public static PlacementAdmin of(ActorSystem<?> system) {
     return Node.get(system)
@@ -45,7 +49,7 @@ public final class PlacementAdmin {
   }
 
   /**
-   * The replicas and leaders on each node, and the replicas that are being moved.
+   * Returns the replicas and leaders on each node, and the replicas that are being moved.
    *
    * @throws IllegalStateException if this node has not received the placement yet
    */
@@ -54,47 +58,50 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Moves all replicas of a node to other nodes, so that the node can be stopped permanently.
-   * {@link #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is
-   * stopped, the node can still read and write through the others.
+   * Moves all replicas of a node to other nodes, so that the node can be stopped permanently. When
+   * all replicas have moved, {@link #status} shows the node as {@link
+   * PlacementStatus.State#DRAINED}. Until the node is stopped, it can still read and write through
+   * the other nodes.
    *
-   * @param node the name of the node, {@code pekko-raft.placement.node-name}
-   * @return completes when the change is stored, before the replicas move; fails with an {@link
-   *     IllegalArgumentException} if there is no such node
+   * @param node the name of the node, as set in {@code pekko-raft.placement.node-name}
+   * @return a stage that completes when the change is stored, which is before the replicas move. It
+   *     fails with an {@link IllegalArgumentException} if there is no such node
    */
   public CompletionStage<Done> drain(String node) {
     return operations.setDraining(Objects.requireNonNull(node, "node must not be null"), true);
   }
 
   /**
-   * Reverts {@link #drain}: the node may have replicas again.
+   * Reverts {@link #drain}, so that the node may hold replicas again.
    *
-   * @param node the name of the node, {@code pekko-raft.placement.node-name}
-   * @return completes when the change is stored; fails with an {@link IllegalArgumentException} if
-   *     there is no such node
+   * @param node the name of the node, as set in {@code pekko-raft.placement.node-name}
+   * @return a stage that completes when the change is stored. It fails with an {@link
+   *     IllegalArgumentException} if there is no such node
    */
   public CompletionStage<Done> undrain(String node) {
     return operations.setDraining(Objects.requireNonNull(node, "node must not be null"), false);
   }
 
   /**
-   * Changes the number of replicas of all groups, including the placement group, while they serve.
-   * Each group gains or loses one replica at a time, and keeps a replica while the others have no
-   * reachable quorum. {@link #status} is {@linkplain PlacementStatus#balanced balanced} when all
-   * groups have the new number.
+   * Changes the number of replicas of all groups, including the placement group, while the groups
+   * keep serving requests. Each group gains or loses one replica at a time. A replica is not
+   * removed while the group's other replicas have no reachable quorum. {@link #status} is
+   * {@linkplain PlacementStatus#balanced balanced} when all groups have the new number of replicas.
    *
-   * @param replicas from 1 to 9. Three tolerate the failure of one node, and five that of two
-   * @return completes when the number is stored; fails with an {@link IllegalArgumentException},
-   *     and changes nothing, if the number is out of range, fewer storing nodes are up, or a group
-   *     has no reachable quorum
+   * @param replicas the new number, from 1 to 9. Three replicas tolerate the failure of one node,
+   *     and five tolerate the failure of two nodes
+   * @return a stage that completes when the number is stored. It fails with an {@link
+   *     IllegalArgumentException}, and nothing is changed, if the number is out of range, if fewer
+   *     than {@code replicas} nodes with a data directory are up, or if a group has no reachable
+   *     quorum
    */
   public CompletionStage<Done> setReplicas(int replicas) {
     return operations.setReplicas(replicas);
   }
 
   /**
-   * Stops moving replicas and leaders on all nodes, until {@link #resume} is called. Moves that
-   * have begun are completed.
+   * Pauses the moving of replicas and leaders in the whole cluster until {@link #resume} is called.
+   * Moves that have already started are completed.
    */
   public CompletionStage<Done> pause() {
     return operations.setPaused(true);
@@ -106,37 +113,40 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Recreates the replicas of a dead node on other nodes now, without waiting for {@code
-   * pekko-raft.placement.lost-after}. No write is lost, and the node may still return.
+   * Re-creates the replicas of a dead node on other nodes now, without waiting for {@code
+   * pekko-raft.placement.lost-after}. No write is lost, and the node may still return later.
    *
-   * @return completes when the change is stored; fails with an {@link IllegalArgumentException} if
-   *     there is no such node, or it still answers
+   * @return a stage that completes when the change is stored. It fails with an {@link
+   *     IllegalArgumentException} if there is no such node, or if the node still responds
    */
   public CompletionStage<Done> declareLost(String node) {
     return operations.recovery().declareLost(Objects.requireNonNull(node, "node must not be null"));
   }
 
   /**
-   * Finds the groups that have lost their quorum permanently, and the best remaining replica of
-   * each. Changes nothing, and needs no quorum.
+   * Plans a recovery from the permanent loss of nodes. The plan lists the groups that have lost
+   * their quorum, and the best remaining replica of each group. This method changes nothing and
+   * needs no quorum. Pass the plan's id to {@link #recover} to execute it.
    *
-   * @param lostNodes the nodes whose data is gone permanently
-   * @return fails with an {@link IllegalArgumentException} unless {@code lostNodes} are exactly the
-   *     nodes that do not answer, and with an {@link IllegalStateException} while a remaining
-   *     replica of such a group does not answer
+   * @param lostNodes the names of the nodes whose data is permanently lost
+   * @return the plan. The stage fails with an {@link IllegalArgumentException} unless {@code
+   *     lostNodes} are exactly the nodes that do not respond. It fails with an {@link
+   *     IllegalStateException} if a remaining replica of an affected group does not respond
    */
   public CompletionStage<RecoveryPlan> planRecovery(Set<String> lostNodes) {
     return operations.recovery().plan(Set.copyOf(lostNodes));
   }
 
   /**
-   * Carries out a plan of {@link #planRecovery}. <b>Acknowledged writes that the chosen replicas
-   * lack are lost.</b> The lost nodes must never run with their data directories again.
+   * Executes a plan from {@link #planRecovery}, so that each group without a quorum continues from
+   * the replica that the plan has chosen. <b>Acknowledged writes that are missing from the chosen
+   * replicas are lost.</b> The lost nodes must never be started with their old data directories
+   * again.
    *
    * @param planId the {@link RecoveryPlan#id} of the plan for {@code lostNodes}
-   * @return completes when the decision is stored, shortly before the groups serve again; fails
-   *     like {@link #planRecovery}, and with an {@link IllegalArgumentException} if the plan is
-   *     outdated
+   * @return a stage that completes when the decision is stored, which is shortly before the groups
+   *     serve requests again. It fails in the same cases as {@link #planRecovery}, and also with an
+   *     {@link IllegalArgumentException} if the plan is outdated
    */
   public CompletionStage<Done> recover(Set<String> lostNodes, String planId) {
     return operations

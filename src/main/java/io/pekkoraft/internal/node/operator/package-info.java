@@ -1,6 +1,7 @@
 /**
- * The operations behind the admin routes that have no public Java API: the control of the
- * placement, and the reading of stored entities. {@code store.javadsl} uses some of them.
+ * Internal implementations of operations that the admin HTTP routes offer: controlling which nodes
+ * hold the replicas ({@code PlacementAdmin}), and reading stored entities ({@code EntityReader}).
+ * The public API in {@code store.javadsl} delegates some of its reads to this package.
  */
 @NullMarked
 package io.pekkoraft.internal.node.operator;

@@ -21,15 +21,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Binds the records of the admin interface to JSON. In addition to the rules of {@link RecordJson},
- * it writes states as lowercase words, and adds the derived fields of a status.
+ * Converts the records of the admin HTTP interface to and from JSON. In addition to the rules of
+ * {@link RecordJson}, it writes enum constants as lowercase words such as {@code under-replicated},
+ * and adds derived values such as {@code summary} to the JSON of a {@link ClusterStatus}.
  */
 public final class AdminJson {
   private static final ObjectMapper MAPPER = builder().build();
 
   private AdminJson() {}
 
-  /** The configuration of this class, for a mapper with further rules. */
+  /**
+   * Returns a builder with this class's JSON configuration, for creating a mapper that has
+   * additional rules.
+   */
   public static JsonMapper.Builder builder() {
     return RecordJson.builder()
         .addModule(new Words())
@@ -49,15 +53,17 @@ public final class AdminJson {
   }
 
   /**
-   * @throws IllegalArgumentException if the bytes are not JSON of this type
+   * Parses JSON bytes as a value of the given type.
+   *
+   * @throws IllegalArgumentException if the bytes are not valid JSON for this type
    */
   public static <T> T read(byte[] json, Class<T> type) {
     return RecordJson.read(MAPPER, json, type);
   }
 
   /**
-   * Adds what a {@link ClusterStatus} and its parts derive, because pages and scripts can't call
-   * them.
+   * A Jackson mix-in that adds the results of the derived methods of {@link ClusterStatus} and its
+   * parts to the JSON, because web pages and scripts cannot call those methods.
    */
   private interface StatusMixIn {
     @JsonProperty
@@ -91,7 +97,10 @@ public final class AdminJson {
     Optional<Duration> p99();
   }
 
-  /** The name of a state in JSON and in tables, as in {@code under-replicated}. */
+  /**
+   * Returns the name of an enum constant as it appears in JSON and in the tables of the
+   * command-line tool, such as {@code under-replicated} for {@code UNDER_REPLICATED}.
+   */
   public static String word(Enum<?> state) {
     return RecordJson.word(state);
   }
@@ -113,7 +122,10 @@ public final class AdminJson {
       addWords(RepairReport.Status.class);
     }
 
-    /** A newer node may report a kind that this version lacks. */
+    /**
+     * Parses the kind of a problem. Returns {@code UNKNOWN} for an unrecognized word, because a
+     * node with a newer version may report a kind that this version does not have.
+     */
     private static Problem.Kind kindOf(String word) {
       return Stream.of(Problem.Kind.values())
           .filter(kind -> word(kind).equals(word))

@@ -4,17 +4,27 @@ import io.pekkoraft.admin.backup.RestorableRange;
 import java.util.List;
 import java.util.Optional;
 
-/** The requests and responses that concern the archive. */
+/**
+ * The request and response bodies of the admin routes for the archive, which is the cluster's
+ * continuous backup.
+ */
 public interface ArchiveApi {
   record Ranges(List<RestorableRange> ranges) {}
 
   /**
-   * @param isComplete false if the closing goes on, and the client should repeat its request
+   * The response to a request to close the cluster, which stops it from accepting writes and
+   * uploads its last writes to the archive.
+   *
+   * @param isComplete false if closing is still in progress, in which case the client should repeat
+   *     its request
    */
   record Closing(boolean isComplete) {}
 
   /**
-   * @param force whether to give up a promoted standby
+   * A request to let a closed cluster accept writes again.
+   *
+   * @param force whether to reopen the cluster even if a standby has been promoted to replace it.
+   *     The promotion is then abandoned
    */
   record OpenRequest(Optional<Boolean> force) {}
 }

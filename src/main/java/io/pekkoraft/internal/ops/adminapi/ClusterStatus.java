@@ -15,22 +15,31 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The status of a cluster, as one node sees it. A node or a peer that this node can't reach counts
- * as down. New versions may add record components.
+ * The status of a cluster as seen from one node. The admin HTTP interface sends it to the web
+ * console and to {@code pekko-raft ctl}, and the cluster's metrics are derived from it. A node or a
+ * peer (a member of a Raft group) that the collecting node cannot reach counts as down. New
+ * versions may add record components.
+ *
+ * <p>The event store (the replicated journal) divides its entities among Raft groups, the <em>event
+ * groups</em>. The <em>placement</em> assigns their replicas to nodes, and is stored in another
+ * Raft group, the <em>placement group</em>.
  *
  * @param self the name of the node that has collected the status
- * @param nodes sorted by name
- * @param groups the event groups, the placement group, and the other groups with a peer on this
- *     node
- * @param moves the replicas that are being moved
- * @param paused whether moving replicas and leaders is paused
- * @param traffic of the nodes that answer, sorted by type
- * @param readers of the nodes that answer, sorted by query; for each node the 100 with the most lag
- * @param lastBackup as returned by {@code Backups.last}
- * @param archive as returned by {@code Backups.archive}
- * @param problems everything that is wrong: the errors of the cluster with causes before their
- *     effects, then the problems of peers, and the warnings. A problem that a peer has in several
- *     groups is listed once, and not at all if a problem of its node explains it
+ * @param nodes the nodes of the cluster, sorted by name
+ * @param groups the event groups, the placement group, and any other groups that have a peer on the
+ *     collecting node
+ * @param moves the replicas that are being moved between nodes
+ * @param paused whether the moving of replicas and leaders is paused
+ * @param traffic the write traffic of the nodes that have responded, sorted by entity type
+ * @param readers the running queries of the nodes that have responded, sorted by query. For each
+ *     node, only the 100 queries with the most lag are included
+ * @param lastBackup the last complete backup, as returned by {@code Backups.last}
+ * @param archive the status of the archive (the continuous backup), as returned by {@code
+ *     Backups.archive}
+ * @param problems everything that is wrong, in this order: the errors of the cluster, with causes
+ *     before their effects, then the problems of peers, then the warnings. A problem that a peer
+ *     has in several groups is listed once. A peer's problem is omitted if a problem of its node
+ *     explains it
  */
 public record ClusterStatus(
     Instant time,
@@ -54,43 +63,55 @@ public record ClusterStatus(
     problems = List.copyOf(problems);
   }
 
-  /** Whether the cluster serves all its data, and keeps all copies of it. */
+  /**
+   * The overall health of a cluster: whether all its data is available, and whether all replicas of
+   * the data are intact.
+   */
   public enum Condition {
     HEALTHY,
     /**
-     * All groups have a leader, but a node or a replica is missing, or a disk is full or damaged.
+     * All groups have a leader, but the cluster has an error, such as a missing node or replica, a
+     * full disk, or corrupt data.
      */
     DEGRADED,
-    /** A group serves no requests, or no group has started. */
+    /** At least one group cannot serve requests, or no group has started. */
     UNAVAILABLE,
     /**
-     * The nodes are in more than one Pekko Cluster. This takes precedence over the other
-     * conditions.
+     * The nodes have formed more than one Pekko Cluster. This condition takes precedence over the
+     * other conditions.
      */
     SPLIT
   }
 
-  /** Whether a group serves requests, and has all its replicas. */
+  /**
+   * The health of a Raft group: whether it serves requests, and whether it has all its replicas.
+   */
   public enum GroupState {
     HEALTHY,
     /** The group serves requests, but has fewer healthy replicas than it should have. */
     UNDER_REPLICATED,
-    /** The group has no leader with a quorum. A group is in this state during an election. */
+    /**
+     * The group has no leader that reaches a quorum. A group is also in this state during a normal
+     * election.
+     */
     UNAVAILABLE
   }
 
   /**
-   * A node, with or without a data directory.
+   * The status of one node. Nodes without a data directory, which hold no replicas, are included.
    *
-   * @param name {@code pekko-raft.placement.node-name}; without an event store, the id of the
-   *     node's peer
-   * @param down whether the node does not answer, although the cluster still counts on it. It does
-   *     not count on a node without replicas that has left in order
-   * @param replicas the number of its replicas, without that of the placement group
-   * @param leaders the number of these replicas that lead their groups
-   * @param whyNoReplica why it has no replica although it is up, as sentences
-   * @param disk empty if the node has not reported it, or keeps its data in memory
-   * @param info empty unless the node runs the event store in a Pekko Cluster
+   * @param name the node's {@code pekko-raft.placement.node-name}. If there is no event store, the
+   *     name is the id of the node's peer
+   * @param down true if the node does not respond although the cluster still expects it to run. The
+   *     value is false for a node without replicas that has left the cluster gracefully
+   * @param replicas the number of replicas on the node, excluding a replica of the placement group
+   * @param leaders how many of these replicas are the leaders of their groups
+   * @param whyNoReplica an explanation, in full sentences, of why the node holds no replica
+   *     although it is up
+   * @param disk the node's disk usage, or empty if the node has not reported it or keeps its data
+   *     in memory
+   * @param info further details of the node, or empty unless the node runs the event store in a
+   *     Pekko Cluster
    */
   public record Node(
       String name,
@@ -103,7 +124,10 @@ public record ClusterStatus(
       Optional<Disk> disk,
       Optional<NodeInfo> info) {
 
-    /** Whether the node answers, and the cluster counts on it. */
+    /**
+     * Returns true if the node is not {@link #down}, and either is in the state {@code UP} or
+     * {@code DRAINING} or still holds replicas.
+     */
     public boolean isUp() {
       return !down
           && (state == PlacementStatus.State.UP
@@ -113,15 +137,19 @@ public record ClusterStatus(
   }
 
   /**
-   * The disk of a node's data directory.
+   * The status of the disk that holds a node's data directory.
    *
-   * @param dataBytes the size of the files in the data directory
-   * @param retainedBytes the size, before compression, of the writes that the node keeps until a
-   *     copy to another node, a backup or the archive has fetched them
-   * @param full whether it has less free space than {@code pekko-raft.event-store.min-free-space}
-   * @param damage the damage of the node's data that is not repaired yet, as sentences
-   * @param outvoted the subdirectories with data that differs from the majority's, which the node
-   *     keeps until an operator or an erasure releases them
+   * @param dataBytes the total size of the files in the data directory
+   * @param retainedBytes the uncompressed size of the writes that the node keeps until they have
+   *     been fetched by a replica copy to another node, by a backup, or by the archive (the
+   *     continuous backup)
+   * @param full whether the disk has less free space than {@code
+   *     pekko-raft.event-store.min-free-space}
+   * @param damage descriptions, in full sentences, of corrupt data on the node that has not been
+   *     repaired yet
+   * @param outvoted the subdirectories that hold replicas whose data differed from the majority.
+   *     The node keeps these directories until an operator, or an erasure of deleted data, releases
+   *     them for deletion
    */
   public record Disk(
       long dataBytes,
@@ -138,12 +166,13 @@ public record ClusterStatus(
   }
 
   /**
-   * A Raft group.
+   * The status of one Raft group.
    *
-   * @param placed whether the placement chooses its members, as it does for event groups
-   * @param wantedReplicas the number of voters that it should have
-   * @param replicas its voters
-   * @param leaderProgressing whether it has a leader with a quorum, and that leader reports no
+   * @param placed whether the library chooses the nodes of the group's members, as it does for the
+   *     groups of the event store
+   * @param wantedReplicas the number of voters that the group should have
+   * @param replicas the group's current voters
+   * @param leaderProgressing whether the group has a leader that reaches a quorum and reports no
    *     error
    */
   public record Group(
@@ -158,7 +187,10 @@ public record ClusterStatus(
       replicas = List.copyOf(replicas);
     }
 
-    /** Whether it serves only reads and deletions, because its quorum needs a full disk. */
+    /**
+     * Returns true if the group serves only reads and deletions, because it cannot form a quorum
+     * without a replica whose disk is full.
+     */
     public boolean refusesWrites() {
       return state != GroupState.UNAVAILABLE
           && 2 * healthyReplicas() <= replicas.size()
@@ -166,24 +198,25 @@ public record ClusterStatus(
     }
 
     /**
-     * Whether the group can commit writes: its leader makes progress, and a quorum has free disk
-     * space.
+     * Returns true if the group can commit writes, which requires that its leader makes progress
+     * and that a quorum has free disk space.
      */
     public boolean isProgressing() {
       return leaderProgressing && !refusesWrites();
     }
 
-    /** The number of its replicas without a problem. */
+    /** Returns the number of the group's replicas that have no problem. */
     public int healthyReplicas() {
       return (int) replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
     }
   }
 
   /**
-   * A voter of a group.
+   * The status of one voter of a group.
    *
-   * @param node the name of its node
-   * @param problem why it is not a current copy of the group's data; empty if it is healthy
+   * @param node the name of the node on which the replica runs
+   * @param problem the reason why the replica is not an up-to-date copy of the group's data, or
+   *     empty if the replica is healthy
    */
   public record Replica(String peer, String node, boolean leader, Optional<Problem> problem) {
     private boolean hasFullDisk() {
@@ -192,11 +225,11 @@ public record ClusterStatus(
   }
 
   /**
-   * The traffic of an entity type in the last 10 s.
+   * The write traffic of one entity type during the last 10 seconds.
    *
-   * @param perSecond the writes of persistent actors
-   * @param failuresPerSecond those of them that have failed
-   * @param median the latency; empty without traffic
+   * @param perSecond the number of writes per second by persistent actors of this type
+   * @param failuresPerSecond the number of these writes per second that have failed
+   * @param median the median write latency, or empty if there were no writes
    */
   public record Traffic(
       String type,
@@ -205,12 +238,15 @@ public record ClusterStatus(
       Optional<Duration> median,
       Optional<Duration> p99) {}
 
-  /** The problems of one kind. */
+  /** Returns the problems of the given kind. */
   public List<Problem> problems(Problem.Kind kind) {
     return problems.stream().filter(problem -> problem.kind() == kind).toList();
   }
 
-  /** The state of the cluster in one word. Warnings and the problems of peers do not count. */
+  /**
+   * Returns the overall health of the cluster. Warnings and the problems of individual peers do not
+   * affect the result.
+   */
   public Condition condition() {
     if (!problems(Problem.Kind.CLUSTER_SPLIT).isEmpty()) {
       return Condition.SPLIT;
@@ -222,8 +258,8 @@ public record ClusterStatus(
   }
 
   /**
-   * The errors of the cluster in one line, or else a sentence that says whether its data is
-   * replicated.
+   * Returns a one-line summary for an operator. The line lists the errors of the cluster or, if
+   * there are no errors, states whether the data is replicated.
    */
   public String summary() {
     if (!errors().isEmpty()) {
@@ -248,14 +284,18 @@ public record ClusterStatus(
   }
 
   /**
-   * How many more nodes may fail, whichever they are, before a group loses its quorum. It is 0 if a
-   * group has none.
+   * Returns how many more nodes may fail, in the worst case, without any group losing its quorum.
+   * Returns 0 if a group already has no quorum.
    */
   public int toleratedFailures() {
     return toleratedFailures(Replica::node);
   }
 
-  /** Like {@link #toleratedFailures}, for whole zones. Empty unless each replica has a zone. */
+  /**
+   * Returns how many more whole zones may fail, in the worst case, without any group losing its
+   * quorum. A zone is a set of nodes that may fail together, such as a data center. Returns empty
+   * unless the node of every replica has a zone.
+   */
   public Optional<Integer> toleratedZoneFailures() {
     var zones = new HashMap<String, String>();
     nodes.forEach(node -> node.zone().ifPresent(zone -> zones.put(node.name(), zone)));
@@ -272,7 +312,11 @@ public record ClusterStatus(
         .orElse(0);
   }
 
-  /** In the worst case, the domains with the most healthy replicas fail. */
+  /**
+   * Returns how many failure domains (nodes or zones) may fail without the group losing its quorum.
+   * The method assumes the worst case, in which the domains with the most healthy replicas fail
+   * first.
+   */
   private static int toleratedFailures(Group group, Function<Replica, String> failureDomain) {
     var healthy =
         group.replicas().stream()

@@ -13,13 +13,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The requests and responses that concern stored entities. While a page has {@code next}, the
- * client repeats its request with that value as {@code after} or {@code from}, even after an empty
- * page. Ids, prefixes and tags are local to the {@code namespace}; without one, to the default
- * namespace. Offsets are strings, because JavaScript and jq would round the numbers.
+ * The request and response bodies of the admin routes that read, delete and repair stored entities.
+ *
+ * <p>Results are returned in pages. As long as a page has a {@code next} value, the client repeats
+ * its request with that value as {@code after} or {@code from}, even if the page was empty.
+ *
+ * <p>Ids, prefixes and tags are relative to the request's {@code namespace}, which separates the
+ * entities of different tenants. A request without a namespace uses the default namespace. Offsets
+ * are sent as strings, because JavaScript and jq would round such large numbers.
  */
 public interface EntityApi {
-  /** The default and the maximum of a {@code limit}. */
+  /** The default and maximum value of the {@code limit} of a request. */
   int PAGE_SIZE = 1000;
 
   record NamespaceNames(List<String> namespaces) {}
@@ -35,7 +39,10 @@ public interface EntityApi {
   record IdsPage(List<String> ids, Optional<String> next) {}
 
   /**
-   * @param from the first sequence number. Events ascend from it, and snapshots descend
+   * A request for the events, the snapshots or the durable state of one entity.
+   *
+   * @param from the sequence number at which to start. Events are returned in ascending order from
+   *     this number, and snapshots in descending order
    */
   @JsonInclude(NON_ABSENT)
   record ReadRequest(
@@ -57,8 +64,8 @@ public interface EntityApi {
   record FoundPage(List<Item> items, Optional<String> next) {}
 
   /**
-   * An event, a snapshot or a durable state. A state has a revision instead of a sequence number,
-   * and only an event has an offset and an adapter manifest.
+   * A stored event, snapshot or durable state. A durable state has a revision instead of a sequence
+   * number, and only an event has an offset and an adapter manifest.
    */
   @JsonInclude(NON_ABSENT)
   record Item(
@@ -72,13 +79,15 @@ public interface EntityApi {
       ShownPayload payload) {}
 
   /**
-   * Only one of the last three components is present.
+   * A stored payload in the forms in which it is shown to an operator. Exactly one of {@code json},
+   * {@code text} and {@code unreadable} is present.
    *
-   * @param size in bytes
-   * @param base64 absent if the payload is too large to be shown
-   * @param json the value, if Jackson has serialized it
-   * @param text the {@code toString} of any other value, or the content of an array
-   * @param unreadable why the node can't show the value
+   * @param size the size of the serialized payload in bytes
+   * @param base64 the serialized bytes, or empty if the payload is too large to be shown
+   * @param json the value as JSON, if it was serialized by Jackson
+   * @param text for other serializers, the {@code toString} of the deserialized value, or its
+   *     elements if the value is an array
+   * @param unreadable the reason why the node cannot show the value
    */
   @JsonInclude(NON_ABSENT)
   record ShownPayload(
@@ -90,27 +99,37 @@ public interface EntityApi {
       Optional<String> text,
       Optional<String> unreadable) {
     public ShownPayload {
-      // Jackson reads a missing tree as a NullNode.
+      // Clear json if the value has another form, because Jackson reads a missing JSON tree as a
+      // NullNode instead of an empty Optional.
       json = json.filter(tree -> text.isEmpty() && unreadable.isEmpty());
     }
   }
 
   /**
-   * @param after the {@code next} of the previous page
+   * A request for one page of the preview of a cleanup (a deletion of stored data). The preview
+   * reports what would be deleted, and changes nothing.
+   *
+   * @param after the {@code next} value of the previous page, or empty for the first page
    */
   @JsonInclude(NON_ABSENT)
   record PreviewRequest(Optional<String> namespace, CleanupScope cleanup, Optional<String> after) {}
 
   /**
-   * @param versions from the preview, by persistence id
+   * A request to apply a cleanup (a deletion of stored data) that has been previewed.
+   *
+   * @param versions the version that the preview reported for each entity, by persistence id. An
+   *     entity whose version has changed since the preview is skipped
    */
   @JsonInclude(NON_ABSENT)
   record CleanupRequest(
       Optional<String> namespace, CleanupScope cleanup, Map<String, String> versions) {}
 
   /**
-   * @param sha256 of the bytes of the old payload, in hexadecimal digits
-   * @param fromJson whether {@code base64} has JSON in UTF-8, which the node serializes
+   * A request to replace the payload of one stored event, or to preview the replacement.
+   *
+   * @param sha256 the SHA-256 digest of the old payload's bytes, in hexadecimal digits
+   * @param fromJson true if {@code base64} contains JSON in UTF-8, which the node serializes into
+   *     the new payload, and false if it contains the serialized payload itself
    */
   @JsonInclude(NON_ABSENT)
   record ReplaceRequest(

@@ -5,17 +5,28 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The requests and replies of {@code ctl erase}. */
+/**
+ * The request and response bodies of the admin routes that {@code pekko-raft ctl erase} and {@code
+ * ctl release-outvoted} call. Deleting data only hides it from readers. An <em>erasure</em> also
+ * removes its bytes from the files of the nodes.
+ */
 public interface ErasureApi {
   /**
-   * @param id new for each erasure. Repeating a request begins no further one
-   * @param entity the erasure waits only for the projections of this deleted entity; empty for all
-   * @param force whether it ends the wait for projections, which then miss the deleted events
+   * A request that all nodes erase deleted data from their files now. Before a node starts, it
+   * waits until the projections have processed the deleted events.
+   *
+   * @param id a new id for each erasure. Repeating a request with the same id does not start
+   *     another erasure
+   * @param entity the persistence id of a deleted entity, to wait only until the projections have
+   *     processed that entity's events. If empty, the erasure waits for the events of all deleted
+   *     entities
+   * @param force whether to proceed without waiting for the projections, which then miss the
+   *     deleted events
    */
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
   record ErasureRequest(
       UUID id, Optional<String> namespace, Optional<String> entity, boolean force) {
-    /** For all that is deleted so far. */
+    /** Returns a new request that covers all data that has been deleted so far. */
     public static ErasureRequest ofAll() {
       return new ErasureRequest(UUID.randomUUID(), Optional.empty(), Optional.empty(), false);
     }
@@ -24,12 +35,18 @@ public interface ErasureApi {
   enum State {
     ERASED,
     ERASING,
-    /** The node does not work on this request. Its deadline still applies. */
+    /**
+     * The node is not working on this request, for example because it is down or has restarted. The
+     * node's regular deadline for erasing deleted data ({@code erase-within}) still applies.
+     */
     ABSENT
   }
 
   /**
-   * @param detail a sentence about the node; empty if it is done
+   * The progress of one node with a requested erasure.
+   *
+   * @param detail a description for the operator of what the node is doing or waiting for, or the
+   *     empty string if the node has finished
    */
   record Progress(State state, String detail) {
     public static final Progress ERASED = new Progress(State.ERASED, "");
@@ -40,22 +57,32 @@ public interface ErasureApi {
   }
 
   /**
-   * @param directories the outvoted ones that {@code ctl release-outvoted} has released
+   * The response to {@code ctl release-outvoted}, which allows a node to delete the files that it
+   * has kept of replicas whose data differed from the majority.
+   *
+   * @param directories the directories that have been released for deletion
    */
   record Released(List<String> directories) {}
 
   record NodeProgress(String node, Progress progress) {}
 
   /**
-   * @param nodes one for each data directory
+   * The progress of a requested erasure in the whole cluster.
+   *
+   * @param nodes one entry for each data directory in the cluster. An additional entry named {@code
+   *     archive} is present if the nodes have stopped erasing but the erasure could not yet be
+   *     recorded in the archive (the continuous backup)
    */
   record ErasureReport(List<NodeProgress> nodes) {
-    /** The nodes that are at work. */
+    /** Returns the nodes that are still working on the erasure. */
     public List<NodeProgress> erasing() {
       return nodes.stream().filter(it -> it.progress().state() == State.ERASING).toList();
     }
 
-    /** The nodes that are at work or absent. */
+    /**
+     * Returns the nodes that have not completed the erasure, whether they are still working on it
+     * or are {@link State#ABSENT}.
+     */
     public List<NodeProgress> remaining() {
       return nodes.stream().filter(it -> it.progress().state() != State.ERASED).toList();
     }

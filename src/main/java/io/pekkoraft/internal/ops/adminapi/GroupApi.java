@@ -21,16 +21,24 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/** The requests and responses that concern one group. */
+/**
+ * The request and response bodies of the admin routes for a single Raft group. A peer is one member
+ * of a group.
+ */
 public interface GroupApi {
   /**
-   * @param from the version of the configuration that the change is based on
+   * A request to change the members of a group.
+   *
+   * @param from the version of the configuration on which the change is based. The change is
+   *     rejected if that configuration is outdated
    */
   record ChangeMembers(
       SortedSet<PeerId> add, SortedSet<PeerId> remove, SortedSet<PeerId> learners, LogIndex from) {}
 
   /**
-   * @param to empty to let the leader choose a voter
+   * A request to transfer the leadership of a group.
+   *
+   * @param to the transfer target, or empty to let the leader choose a voter
    */
   @JsonInclude(NON_ABSENT)
   record TransferRequest(Optional<PeerId> to) {}
@@ -38,7 +46,9 @@ public interface GroupApi {
   record Transferred(PeerId to) {}
 
   /**
-   * @param peer empty for all peers that answer
+   * A request that one or all peers take a snapshot.
+   *
+   * @param peer the peer that should take a snapshot, or empty for all peers that respond
    */
   @JsonInclude(NON_ABSENT)
   record SnapshotRequest(Optional<PeerId> peer) {}
@@ -49,12 +59,19 @@ public interface GroupApi {
   }
 
   /**
-   * @param without peers that are permanently lost
+   * A request that all peers skip a committed command that none of them can apply. Each voter must
+   * confirm that it has not applied the command.
+   *
+   * @param without the voters that are permanently lost, and whose confirmation is therefore not
+   *     required
    */
   record SkipRequest(String group, LogIndex index, SortedSet<PeerId> without) {}
 
   /**
-   * @param outgoing in a joint configuration, the voters of the old one, which vote as well
+   * The members of a group, and the version of this configuration.
+   *
+   * @param outgoing in a joint configuration, the voters of the old configuration, which still vote
+   *     as well
    */
   record GroupMembers(
       LogIndex version,
@@ -69,9 +86,9 @@ public interface GroupApi {
   }
 
   /**
-   * A part of {@link RaftStatus}.
+   * The subset of a peer's {@link RaftStatus} that the admin interface exposes.
    *
-   * @param peers the progress of each follower, if this peer leads
+   * @param peers the replication progress of each follower, or empty unless this peer is the leader
    */
   record PeerStatus(
       PeerId id,
@@ -91,7 +108,10 @@ public interface GroupApi {
       GroupMembers configuration,
       @JsonInclude(NON_ABSENT) Optional<SortedMap<PeerId, RaftStatus.FollowerStatus>> peers) {
     /**
-     * @param redaction gets each text that may have a path
+     * Converts a {@link RaftStatus} for a response.
+     *
+     * @param redaction is applied to each text that may contain a file path, so that the text can
+     *     be hidden from a client without the admin token
      */
     public static PeerStatus of(RaftStatus status, UnaryOperator<String> redaction) {
       return new PeerStatus(
@@ -115,7 +135,9 @@ public interface GroupApi {
   }
 
   /**
-   * @param progressing whether a leader reports no error
+   * An explanation, for each peer of a group, of why the peer is or is not making progress.
+   *
+   * @param progressing whether the group has a leader that reports no error
    */
   record GroupExplanation(
       boolean progressing, String group, SortedMap<PeerId, PeerExplanation> peers) {

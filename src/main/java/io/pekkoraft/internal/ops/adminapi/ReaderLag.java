@@ -1,12 +1,16 @@
 package io.pekkoraft.internal.ops.adminapi;
 
 /**
- * The running queries of one node that read the same feed, such as a projection's.
+ * Shows how far behind a set of running persistence queries is. One record covers the queries on
+ * one node that read the same events, such as the query of a projection. It is part of a {@link
+ * ClusterStatus}.
  *
- * @param query such as {@code events by type Order}. Queries by persistence id or by tag share the
- *     name of their kind, such as {@code events by tag}, because ids and tags may be personal data
- * @param readers their number
- * @param lagMillis of the slowest: the age of the events that its stream works on or waits for; 0
- *     if it has taken all. Buffers further down the stream do not count
+ * @param query a description of what the queries read, such as {@code events by type Order}.
+ *     Queries by persistence id or by tag are combined under the name of their kind, such as {@code
+ *     events by tag}, because ids and tags may be personal data
+ * @param readers the number of running queries that this record covers
+ * @param lagMillis the lag of the slowest query in milliseconds, which is the age of the events
+ *     that its stream is processing or waiting for. The lag is 0 if the stream has consumed all
+ *     events. Events in buffers further downstream are not counted
  */
 public record ReaderLag(String node, String query, int readers, long lagMillis) {}

@@ -1,7 +1,8 @@
 /**
- * The bodies of admin requests and responses, which the HTTP routes and {@code ctl} share, and
- * their JSON. Records of lower layers, such as {@code PlacementStatus}, are sent as they are. The
- * console's scripts read the same fields by name.
+ * The request and response bodies of the admin HTTP interface, and their mapping to JSON. The HTTP
+ * routes and the command-line tool {@code pekko-raft ctl} share these records. Records from lower
+ * layers, such as {@code PlacementStatus}, are sent without conversion. The scripts of the web
+ * console read the same JSON fields by name, so renaming a record component also affects them.
  */
 @NullMarked
 package io.pekkoraft.internal.ops.adminapi;

@@ -32,13 +32,18 @@ import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
 /**
- * Serves an operator's request to erase now, as from {@code pekko-raft ctl erase}. It passes the
- * request to the {@link NodeErasure} of each node that has a data directory, and collects their
- * progress. A node that is down or lost is reported as not erased, because its disk may still have
- * the data. Any node can be asked for the progress.
+ * Handles a request to erase deleted data from the files of all nodes now, such as from {@code
+ * pekko-raft ctl erase}. Without a request, each node erases on its own schedule, which can take
+ * days.
  *
- * <p>A standby has the deleted data in its files too, and learns only from the archive. So the
- * erasure is complete only when it is also noted there. Thread-safe.
+ * <p>This class forwards the request to the {@link NodeErasure} of each node that has a data
+ * directory, and collects the progress of those nodes. Any node can be asked for the progress. A
+ * node that is down or lost is reported as not erased, because its disk may still contain the data.
+ *
+ * <p>A standby (a copy of the data that follows the cluster's continuous backup, the archive) also
+ * has the deleted data in its files, and can learn of the request only through the archive. If an
+ * archive is configured, the erasure is therefore complete only when it has also been recorded
+ * there. Thread-safe.
  */
 public final class ClusterErasure {
 
@@ -54,7 +59,10 @@ public final class ClusterErasure {
   private final Optional<ArchiveNode> archive;
   private final SystemClock clock;
 
-  /** The notes for the archive whose result has not been reported yet, by the request's id. */
+  /**
+   * The attempts to record an erasure in the archive whose result has not been reported to a caller
+   * yet, by request id.
+   */
   private final Map<String, CompletableFuture<Void>> notes = new ConcurrentHashMap<>();
 
   private final TypedService<Call, Progress> service;
@@ -71,8 +79,11 @@ public final class ClusterErasure {
   }
 
   /**
-   * @param own empty if this node has no files
-   * @param archive empty if the archive is off
+   * Creates the instance for this node, and registers the service that handles erasure requests
+   * from other nodes.
+   *
+   * @param own this node's erasure, or empty if this node stores no files
+   * @param archive this node's access to the archive, or empty if the archive is disabled
    */
   public ClusterErasure(
       Placement placement,
@@ -97,10 +108,13 @@ public final class ClusterErasure {
   }
 
   /**
-   * Begins an erasure, and waits until no node works on it any more.
+   * Starts an erasure on all nodes, and polls their progress until no node is working on it any
+   * more.
    *
-   * @return fails with an {@link IllegalStateException} if nodes are left that have not erased, and
-   *     with a {@link TimeoutException} that says what they wait for
+   * @return a future that completes when all nodes have erased the data. It fails with an {@link
+   *     IllegalStateException} if the only remaining nodes are not working on the request, for
+   *     example because they are down. It fails with a {@link TimeoutException}, whose message
+   *     states what the nodes are waiting for, if the timeout expires
    */
   public CompletableFuture<Done> erase(
       ErasureRequest request, Duration timeout, Executor executor) {
@@ -165,7 +179,11 @@ public final class ClusterErasure {
     return askNodes(call).thenCompose(report -> noteInArchive(call.id(), report));
   }
 
-  /** Adds a line for the archive to the report, for as long as the note is not stored. */
+  /**
+   * Records the erasure in the archive once no node is erasing any more. If the record cannot be
+   * stored in time, returns the report with an additional entry for the archive, so that the
+   * erasure does not appear complete.
+   */
   private CompletionStage<ErasureReport> noteInArchive(String id, ErasureReport report) {
     if (archive.isEmpty() || !report.erasing().isEmpty()) {
       notes.remove(id);
@@ -189,7 +207,9 @@ public final class ClusterErasure {
             + (ExceptionCauses.unwrapped(failure) instanceof TimeoutException
                 ? "The archive has not answered yet."
                 : ExceptionCauses.reasonOf(failure));
-    var isRefused = // Waiting would not change that.
+    // If the cluster refuses to write to the archive, report ABSENT instead of ERASING, because
+    // waiting would not help.
+    var isRefused =
         ExceptionCauses.unwrapped(failure) instanceof BackupException known
             && known.reason() == BackupException.Reason.REFUSED;
     var state = isRefused ? State.ABSENT : State.ERASING;
@@ -228,7 +248,8 @@ public final class ClusterErasure {
     if (dataDir.state() == PlacementStatus.State.LOST) {
       return CompletableFuture.completedFuture(LOST);
     }
-    // A node with another directory may have taken over the address of one that is away.
+    // Do not send the request to a node that is down, because a node with a different data
+    // directory may have taken over its address and would respond in its place.
     if (address.isEmpty() || dataDir.state() == PlacementStatus.State.DOWN) {
       return CompletableFuture.completedFuture(SILENT);
     }

@@ -8,23 +8,31 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * Estimates when the oldest deletion happened that this node has not erased yet.
+ * An estimate of when the oldest deletion happened whose data this node has not yet erased from its
+ * files. {@link ErasureJob} uses the estimate to decide when to start erasing, and to report a
+ * missed deadline.
  *
- * <p>The store has a timestamp for it. But comparing that with the wall clock would postpone the
- * erasure by a year if the clock were set back by a year. So the node converts the timestamp to the
- * monotonic clock when it first sees it. All instants here are of that clock.
+ * <p>The store records a timestamp for the deletion. Comparing that timestamp with the wall clock
+ * is unsafe: if the clock were set back by a year, the erasure would be postponed by a year. The
+ * node therefore converts the timestamp to its monotonic clock when it first sees the deletion. All
+ * instants in this record, except those in {@code pending}, refer to the monotonic clock.
  *
- * <p>An early erasure only costs work, whereas a late one breaks a promise. So the schedule uses
- * the earliest time that any clock suggests, and the alert does not. For example, if the time jumps
- * 8 days ahead an hour after a deletion, the node erases at once, but does not report a missed
- * deadline of 7 days.
+ * <p>An early erasure only costs extra work, whereas a late erasure misses the promised deadline.
+ * The schedule therefore uses the earliest deletion time that any clock suggests, while the alert
+ * for a missed deadline ignores clock jumps. For example, if the time jumps 8 days ahead an hour
+ * after a deletion, the node erases immediately, but does not report that it has missed a deadline
+ * of 7 days.
  *
- * @param pending the timestamps from the store
+ * @param pending the wall-clock timestamps of the deletions, as recorded by the store
  * @param firstSeenAt when the node first saw a pending deletion
- * @param firstSeenMicros the cluster time at that moment, from which later jumps are measured
- * @param deletedAt the converted timestamp, which no later jump moves. The alert uses it
- * @param ageUnknownSince when the node first saw a deletion with an uncertain or future timestamp
- * @param earliestDeletedAt never after {@code deletedAt}. The schedule uses it
+ * @param firstSeenMicros the cluster time (see {@link ClusterClock}) at {@code firstSeenAt}, in
+ *     microseconds. Later clock jumps are measured from this value
+ * @param deletedAt the deletion's timestamp converted to the monotonic clock, which later clock
+ *     jumps do not affect. The alert uses this value
+ * @param ageUnknownSince when the node first saw a deletion whose age is unknown, because its
+ *     timestamp is untrusted or in the future. Empty if there is no such deletion
+ * @param earliestDeletedAt the earliest deletion time that any clock suggests, which is never after
+ *     {@code deletedAt}. The schedule uses this value
  */
 record DeletionAge(
     PendingErasure pending,
@@ -34,9 +42,10 @@ record DeletionAge(
     Optional<Instant> ageUnknownSince,
     Instant earliestDeletedAt) {
   /**
-   * Updates the estimate.
+   * Computes a new estimate from the store's current timestamps and the previous estimate.
    *
-   * @param before the previous estimate; empty after a start or a pass
+   * @param before the previous estimate, or empty if there is none, as after the node has started
+   *     or has completed an erasure pass
    */
   static DeletionAge of(
       PendingErasure pending,
@@ -64,7 +73,8 @@ record DeletionAge(
         before
             .flatMap(DeletionAge::ageUnknownSince)
             .or(() -> Optional.of(now).filter(it -> isAgeUnknown));
-    // The monotonic clock stands still while a machine is suspended.
+    // Measure how far the cluster time has advanced beyond the monotonic clock. This difference may
+    // be real elapsed time, because the monotonic clock stops while a machine is suspended.
     var jump =
         Duration.of(time.micros() - firstSeenMicros, ChronoUnit.MICROS)
             .minus(Duration.between(firstSeenAt, now));

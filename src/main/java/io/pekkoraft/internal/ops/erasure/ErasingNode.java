@@ -12,9 +12,10 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The parts of a node that an erasure uses.
+ * The components of a node that are needed to erase deleted data from its files. {@link
+ * NodeErasure} creates this record, and the other classes of the package share it.
  *
- * @param wake has the erasure's next step run now
+ * @param wake a callback that makes the {@link ErasureJob} run its next step immediately
  */
 record ErasingNode(
     ActorSystem<?> system,
@@ -29,12 +30,18 @@ record ErasingNode(
     return ClusterClock.get(system);
   }
 
-  /** The monotonic clock, as an instant that is only good for differences. */
+  /**
+   * Returns the reading of the monotonic clock as an instant. The value is not a date, and is only
+   * meaningful in comparison with other results of this method.
+   */
   Instant now() {
     return Instant.EPOCH.plusNanos(clock().nanoTime());
   }
 
-  /** Runs work that is too long for a step, and wakes the erasure at its end. */
+  /**
+   * Runs work that would take too long for one step of the {@link ErasureJob} on the blocking
+   * dispatcher, and wakes the job when the work has succeeded.
+   */
   <T> CompletableFuture<T> inBackground(Supplier<T> work) {
     var result = CompletableFuture.supplyAsync(work, RaftDispatchers.blocking(system));
     result.thenRun(wake);

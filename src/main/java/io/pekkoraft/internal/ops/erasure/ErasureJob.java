@@ -16,12 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs an {@link ErasurePass} when half of the time has passed ({@link ErasureSchedule}), or when
- * an operator requests it ({@link ClusterErasure}).
+ * The background job that decides when this node erases deleted data from its files, and that runs
+ * the {@link ErasurePass} that does so. A pass starts when half of the time {@code erase-within}
+ * has elapsed since the oldest deletion (see {@link ErasureSchedule}), or when an operator requests
+ * an erasure (see {@link ClusterErasure}).
  *
  * <p>For example, with the default of 7 days, a deletion on Monday at 00:00 causes a pass on
  * Thursday at 12:00, which also erases the deletions of Tuesday and Wednesday. A step that fails is
- * repeated. If the pass has not ended by the next Monday, the node is {@link #overdue}, which
+ * retried. If the pass has not completed by the next Monday, the node is {@link #overdue}, which
  * raises an alert.
  */
 final class ErasureJob implements BackgroundJob {
@@ -33,33 +35,51 @@ final class ErasureJob implements BackgroundJob {
   private final ErasingNode node;
   private final ErasureSchedule schedule;
 
-  /** The latest requests by their ids, the oldest first. A restart forgets them. */
+  /**
+   * The most recent erasure requests from operators by request id, oldest first. They are kept only
+   * in memory, so a restart of the node loses them.
+   */
   private final Map<String, Request> requests = new LinkedHashMap<>();
 
   private Optional<Running> running = Optional.empty();
 
-  /** The oldest deletion that was not erased at the last step. Other threads read it. */
+  /**
+   * The estimated time of the oldest deletion that had not been erased at the last step. The field
+   * is volatile because other threads read it through {@link #overdue}.
+   */
   private volatile Optional<DeletionAge> oldestDeletion = Optional.empty();
 
-  /** When the last pass has begun, unless it was requested. */
+  /**
+   * The start time of the last completed pass. Empty if no pass has completed, or if the last pass
+   * served an operator's request.
+   */
   private Optional<Instant> lastPass = Optional.empty();
 
-  /** Whether no pass has succeeded in this process. */
+  /** True until the first pass since the start of this process has completed. */
   private boolean isFirstPass = true;
 
-  /** It doubles while a pass waits or fails. */
+  /**
+   * The delay before the next step if the job has to wait or a step has failed. The delay doubles
+   * each time, up to a limit, and is reset when the pass makes progress.
+   */
   private Duration pause = MIN_PAUSE;
 
-  /** A sentence for the operator that says what this node does or waits for. */
+  /** A sentence for the operator that describes what this node is doing or waiting for. */
   private String activity = "It is starting.";
 
-  /** Keeps the same obstacle from being logged twice in a row. */
+  /**
+   * The reason for the delay that was logged in the last warning. It is kept so that the same
+   * reason is not logged twice in a row.
+   */
   private String lastWarning = "";
 
   private static final class Request {
     final ProjectionWait projections;
 
-    /** The {@link ErasurePass#holdings} when the pass began that has served it. */
+    /**
+     * The databases and unfinished replica copies (see {@link ErasurePass#holdings}) that were
+     * covered by the pass that served this request. Empty if the request still needs a pass.
+     */
     Optional<Set<String>> erased = Optional.empty();
 
     Request(ProjectionWait projections) {
@@ -72,8 +92,10 @@ final class ErasureJob implements BackgroundJob {
   }
 
   /**
-   * @param oldest the time of the oldest deletion
-   * @param serves the requests that were open when the pass began
+   * The erasure pass that is in progress, with the facts that were recorded when it started.
+   *
+   * @param oldest the estimated time of the oldest deletion that the pass erases
+   * @param serves the operator requests that were waiting for a pass when this pass started
    */
   private record Running(
       ErasurePass pass,
@@ -87,7 +109,10 @@ final class ErasureJob implements BackgroundJob {
     this.schedule = node.schedule();
   }
 
-  /** Any thread may call it. */
+  /**
+   * Returns how long ago this node missed the deadline for erasing its oldest deletion, or zero if
+   * no deadline has been missed. This method may be called from any thread.
+   */
   Duration overdue() {
     return oldestDeletion
         .map(it -> schedule.overdue(it.deletedAt(), node.now()))
@@ -107,7 +132,8 @@ final class ErasureJob implements BackgroundJob {
     if (request == null) {
       return Progress.absent("It has missed the request, or restarted.");
     }
-    // A replica that has arrived meanwhile may come from a node that had not erased yet.
+    // Require another pass if the node has received a replica since the pass started, because that
+    // replica may have been copied from a node that had not erased yet.
     request.erased = request.erased.filter(it -> it.containsAll(ErasurePass.holdings(node)));
     return request.erased.isPresent()
         ? Progress.ERASED

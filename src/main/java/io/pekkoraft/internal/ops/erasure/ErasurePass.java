@@ -24,29 +24,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes all data that was deleted before the pass began from the files of this node. Its states
- * visit each place that may still have such data. Only at the end does it remove the marks that say
- * that an erasure is pending. So the node may crash anywhere, and then repeats the pass.
+ * One run of the erasure on this node: it removes the bytes of all data that was deleted before the
+ * pass started from the node's files. {@link ErasureJob} creates the pass and calls {@link #step}
+ * until the pass is complete.
  *
- * <p>A replica that keeps failing, or a quarantine that stays, must not cost the other replicas
- * their deadline. So when that is near, the pass visits its states without them, removes the marks
- * of the others, and begins a further <em>round</em>. The node's erasure stays pending meanwhile.
+ * <p>Deleted data can remain in several places, and the pass has one {@link State} for each: the
+ * Raft logs and databases of the replicas, the files of the write-ahead log (WAL), the saved
+ * position of the scrub (the background check for corruption), the checkpoints from which backups
+ * and replica copies are read, and the quarantine, where the node keeps corrupt databases.
+ *
+ * <p>Durable <em>erasure marks</em> record that the node has deleted data that is not erased yet.
+ * The pass removes a mark only after it has gone through all states. If the node crashes at any
+ * point before that, it therefore repeats the pass.
+ *
+ * <p>A replica that keeps failing, or a quarantine that cannot be emptied, must not make the other
+ * replicas miss their deadline. When the deadline is near, the pass therefore continues through its
+ * states without the failing replica or the quarantine, removes the marks of the replicas that are
+ * done, and starts again from the first state. Each such repetition is called a <em>round</em>. The
+ * node's erasure remains pending until a round has covered everything.
  */
 final class ErasurePass {
   private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
 
-  /** In their order. The text is for the operator. */
+  /**
+   * The states of a pass, in the order in which they run. The text of each state tells the operator
+   * what the node is doing.
+   */
   private enum State {
-    /** See {@link ReplicaPass}. */
+    /** Discards the Raft log and rewrites the database of each replica. See {@link ReplicaPass}. */
     ERASING_REPLICAS("It rewrites its files."),
 
-    /** The files of the WAL still have the records that the peers have discarded. */
+    /**
+     * Rewrites the files of the write-ahead log, which still contain the log entries that the
+     * replicas have discarded.
+     */
     REWRITING_WAL("It rewrites its WAL."),
 
-    /** The position of the scrub is a key, which may be that of a deleted row. */
+    /**
+     * Saves the position of the scrub (the background check for corruption) again. The saved
+     * position is a database key, which may be the key of a deleted row and so contain deleted
+     * data.
+     */
     SAVING_SCRUB_POSITION("It waits for its disk."),
 
-    /** A checkpoint has links to the files that RocksDB has replaced. */
+    /**
+     * Waits until the checkpoints that existed after the databases were rewritten have been
+     * deleted. A checkpoint has hard links to database files, and so keeps the files that RocksDB
+     * has replaced.
+     */
     ENDING_CHECKPOINTS("It waits for a backup, an export, or a copy to another node to end."),
 
     EMPTYING_QUARANTINE("It waits for its damaged replicas to be refilled.");
@@ -60,7 +85,11 @@ final class ErasurePass {
 
   private final ErasingNode node;
 
-  /** The marks of the replicas that were dropped before this pass. */
+  /**
+   * The erasure marks of the replicas that were removed from this node, or replaced by a copy,
+   * before this pass started. The data of those replicas may still be in the WAL, in checkpoints or
+   * in the quarantine.
+   */
   private final List<String> dropped;
 
   private final Map<LocalPeer, ReplicaPass> replicas = new LinkedHashMap<>();
@@ -69,7 +98,7 @@ final class ErasurePass {
   private State state = State.ERASING_REPLICAS;
   private Instant roundBegan;
 
-  /** What the state has begun, and waits for. */
+  /** The asynchronous work that the current state has started and is waiting for, if any. */
   private Optional<CompletableFuture<?>> awaited = Optional.empty();
 
   ErasurePass(ErasingNode node) {
@@ -81,8 +110,9 @@ final class ErasurePass {
   }
 
   /**
-   * Names the databases and unfinished copies of a node. A pass covers only those that the node had
-   * when it began.
+   * Returns names that identify the node's current databases and its unfinished copies of replicas
+   * from other nodes. A pass covers only the databases and copies that the node had when the pass
+   * started, so a new name shows that another pass is needed.
    */
   static Set<String> holdings(ErasingNode node) {
     var names = new TreeSet<String>();
@@ -98,7 +128,7 @@ final class ErasurePass {
     return names;
   }
 
-  /** A sentence for the operator that says what the pass does or waits for. */
+  /** Returns a sentence for the operator that describes what the pass is doing or waiting for. */
   String activity(Patience patience) {
     return replicas.values().stream()
         .filter(it -> !it.isDone())
@@ -109,8 +139,11 @@ final class ErasurePass {
   }
 
   /**
-   * @return {@code IDLE} if it waits, and should look again after a pause
-   * @throws RuntimeException if the step has failed; it may be repeated
+   * Performs the next step of the current state.
+   *
+   * @return {@code END} if the pass is complete, {@code IDLE} if the pass is waiting and the caller
+   *     should call again after a delay, and otherwise when the next step is due
+   * @throws RuntimeException if the step has failed, in which case it may be retried
    */
   Next step(Patience patience) {
     return switch (state) {
@@ -127,7 +160,11 @@ final class ErasurePass {
     return Next.NOW;
   }
 
-  /** Begins some work unless it runs already, and goes on when it has succeeded. */
+  /**
+   * Starts asynchronous work with {@code begin} unless the work is already running, and calls
+   * {@code then} once the work has succeeded. If the work has failed, this method throws, and the
+   * next call starts the work again.
+   */
   private Next await(Supplier<CompletionStage<?>> begin, Supplier<Next> then) {
     var work = awaited.orElseGet(() -> begin.get().toCompletableFuture());
     awaited = Optional.<CompletableFuture<?>>of(work).filter(it -> !it.isDone());
@@ -143,7 +180,8 @@ final class ErasurePass {
   }
 
   private CompletionStage<?> askReplicas(Patience patience) {
-    // A replica that has left the node meanwhile has left a mark for the next pass.
+    // Stop tracking replicas that have been removed from the node since the pass started. Each
+    // removal has left an erasure mark, so the next pass covers their data.
     replicas.keySet().retainAll(LocalPeer.allOf(node));
     var answers = new ArrayList<CompletableFuture<?>>();
     for (var replica : replicas.values()) {
@@ -215,7 +253,11 @@ final class ErasurePass {
     return checkpoints.isEmpty() ? enter(State.EMPTYING_QUARANTINE) : Next.IDLE;
   }
 
-  /** The scrub deletes the files, but only when their group has a quorum of sound replicas. */
+  /**
+   * Waits until the quarantine is empty, and then completes the pass by removing the erasure marks.
+   * This method only releases the quarantined databases for deletion. The scrub deletes their
+   * files, and does so only when their group has a quorum of intact replicas.
+   */
   private Next emptyQuarantine(Patience patience) {
     var quarantine = node.store().quarantine();
     quarantine.release("An erasure");
@@ -227,7 +269,11 @@ final class ErasurePass {
     return Next.END;
   }
 
-  /** The replicas that are done begin again, for the deletions that they have had meanwhile. */
+  /**
+   * Starts another round of this pass. The replicas that are done have their erasure marks removed
+   * and start again, in order to erase the deletions that they have applied in the meantime. The
+   * other replicas continue from their current state.
+   */
   private Next beginRound() {
     done().forEach(ErasurePass::end);
     replicas.replaceAll(

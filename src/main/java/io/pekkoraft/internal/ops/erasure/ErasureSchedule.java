@@ -8,35 +8,51 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Divides the time between a deletion and the deadline of its erasure. With the default of 7 days:
+ * The timing rules for erasing deleted data from a node's files. Deleted data must be erased within
+ * {@code pekko-raft.event-store.erase-within}. Erasing is expensive, because an {@link ErasurePass}
+ * rewrites whole databases, so the node first lets deletions accumulate. The closer the deadline
+ * comes, the less the pass waits for anything else. With the default of 7 days:
  *
  * <pre>
- * day 0      the oldest deletion; later ones gather, so that they share a pass
- * day 3.5    events no longer wait for projections; the pass begins, but waits for followers that still need the Raft log
- * day 5.25   it no longer waits for followers, and ends the copies and backups that hold it up
- * day 7      the erasure is overdue, which raises an alert
+ * day 0     The oldest deletion happens. Later deletions accumulate and share its pass.
+ * day 3.5   Deleted events are no longer retained for projections. The pass starts, but waits
+ *           for followers that still need the Raft log.
+ * day 5.25  The pass no longer waits for followers, and aborts the replica copies and backups
+ *           that delay it.
+ * day 7     The erasure is overdue, which raises an alert.
  * </pre>
  *
- * <p>All instants are of the monotonic clock: see {@link DeletionAge}.
+ * <p>All instants refer to the monotonic clock. {@link DeletionAge} explains why.
  */
 record ErasureSchedule(Duration eraseWithin) {
   private static final String KEY = "pekko-raft.event-store.erase-within";
 
-  /** Even an urgent erasure waits this long, so that nodes that start together can catch up. */
+  /**
+   * The maximum grace period. Even an urgent erasure waits for the grace period, so that nodes that
+   * start together can catch up with each other first. If a quarter of {@code erase-within} is
+   * shorter, that is used instead.
+   */
   private static final Duration GRACE = Duration.ofMinutes(5);
 
   /**
-   * The lagging followers for which a pass waits before it discards a log. Any other one then needs
-   * a copy of its whole replica.
+   * Specifies which lagging followers an erasure pass waits for before it discards a Raft log: all
+   * followers, only those that are running, or none. A lagging follower that the pass does not wait
+   * for must afterwards copy the whole replica from another node.
    */
   enum Patience {
     ALL_FOLLOWERS,
     RUNNING_FOLLOWERS,
 
-    /** The deadline is near, so the pass also ends the copies and backups that hold it up. */
+    /**
+     * The deadline is near, so the pass waits for no follower, and also aborts the replica copies
+     * and backups that delay it.
+     */
     NONE;
 
-    /** Whether the pass ends a copy that has stalled, instead of waiting for it to resume. */
+    /**
+     * Returns true if the pass aborts a stalled copy of a replica between nodes, instead of waiting
+     * for the copy to resume.
+     */
     boolean endsStalledCopies() {
       return this != ALL_FOLLOWERS;
     }
@@ -62,10 +78,15 @@ record ErasureSchedule(Duration eraseWithin) {
   }
 
   /**
-   * Whether a pass should begin.
+   * Returns true if an erasure pass should start, which is normally when half of {@code
+   * erase-within} has elapsed since the deletion.
    *
-   * @param isFirstPass whether the node has had no pass since its start. It then does not know the
-   *     age of the deletions that a dropped replica has missed
+   * @param hasDroppedReplica whether a replica has been removed from the node or replaced by a
+   *     copy. Such a replica may have missed older deletions, whose data is then still in the
+   *     node's files
+   * @param isFirstPass whether the node has completed no pass since it started. The node then does
+   *     not know the age of the deletions that a dropped replica has missed, so the pass is already
+   *     due after the grace period
    */
   boolean isDue(Instant deletedAt, boolean hasDroppedReplica, boolean isFirstPass, Instant now) {
     return now.isAfter(
@@ -73,29 +94,40 @@ record ErasureSchedule(Duration eraseWithin) {
   }
 
   /**
-   * Whether a due pass waits a little. While a projection is paused for long, deletions are swept
-   * one after another at half time, and each would cause a pass of its own.
+   * Returns true if a pass that is due should be delayed because the previous pass started only
+   * recently. The delay ends at the latest when five eighths of {@code erase-within} have elapsed
+   * since the deletion.
+   *
+   * <p>The delay matters if a projection is paused for a long time. The deleted events that are
+   * retained for that projection are then removed one after another, each when half of {@code
+   * erase-within} has elapsed, and each removal would otherwise cause its own pass.
    */
   boolean isTooSoon(Instant deletedAt, Instant lastPass, Instant now) {
     return !mayRepeat(lastPass, now)
         && now.isBefore(deletedAt.plus(eraseWithin.dividedBy(8).multipliedBy(5)));
   }
 
-  /** Whether enough time has passed to rewrite the same files again. */
+  /**
+   * Returns true if enough time has elapsed since the last pass or round started to rewrite the
+   * same files again. The minimum interval is an eighth of {@code erase-within}.
+   */
   boolean mayRepeat(Instant lastBegan, Instant now) {
     return !now.isBefore(lastBegan.plus(eraseWithin.dividedBy(8)));
   }
 
   /**
-   * The time to assume for a deletion of unknown age, so that it is due after the grace period. If
-   * it were due at once, a wrong clock would cause one pass after another.
+   * Returns the time to assume for a deletion of unknown age. The time is chosen so that a pass is
+   * due one grace period after the node first saw the deletion. If the pass were due immediately, a
+   * wrong clock would cause one pass after another.
    */
   Instant assumedDeletionTime(Instant firstSeenAt) {
     return firstSeenAt.plus(grace()).minus(eraseWithin.dividedBy(2));
   }
 
   /**
-   * Which followers a pass still waits for. A requested one does not wait for those that are down.
+   * Returns which lagging followers a pass still waits for. A pass does not wait for followers that
+   * are down if an operator has requested an erasure. It waits for no follower in the last quarter
+   * of {@code erase-within}, provided that it has already run for the grace period.
    */
   Patience patience(Instant deletedAt, Instant passBegan, boolean isRequested, Instant now) {
     if (now.isAfter(deletedAt.plus(eraseWithin.dividedBy(4).multipliedBy(3)))
@@ -105,21 +137,29 @@ record ErasureSchedule(Duration eraseWithin) {
     return isRequested ? Patience.RUNNING_FOLLOWERS : Patience.ALL_FOLLOWERS;
   }
 
-  /** Whether an unfinished copy has stood still for so long that a pass may delete it. */
+  /**
+   * Returns true if an unfinished copy of a replica has made no progress for so long that a pass
+   * may delete its files.
+   */
   boolean isStalled(Instant lastProgress, Instant now) {
     return now.isAfter(lastProgress.plus(stallTimeout()));
   }
 
-  /** How long a copy may make no progress before it counts as stalled; 75 s by default. */
+  /**
+   * Returns how long a copy of a replica may make no progress before it counts as stalled. With the
+   * default settings, this is 75 seconds.
+   */
   Duration stallTimeout() {
     return grace().dividedBy(4);
   }
 
   /**
-   * Continues a sentence that begins with "It waits until", with the time after which the pass
-   * gives up a stalled copy. Empty if the pass does not give it up yet.
+   * Returns a clause for the operator that states when the pass will abort a stalled copy, such as
+   * ", or until no data has arrived for 75 s". The clause continues a sentence that starts with "It
+   * waits until". Returns the empty string if the pass does not abort stalled copies yet.
    *
-   * @param symptom what shows that the copy has stalled
+   * @param symptom the observation that shows that the copy has stalled, such as "no data has
+   *     arrived"
    */
   String describeStall(Patience patience, String symptom) {
     var seconds = stallTimeout().plusMillis(999).toSeconds();

@@ -24,11 +24,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
-/** What an erasure asks of one peer on this node. The results fail if the peer does not serve. */
+/**
+ * Gives the erasure of deleted data access to one peer on this node, and to that peer's log and
+ * database. The peer is a member of an event group, which is one of the Raft groups of the event
+ * store. {@link ReplicaPass} uses this record to query the peer and to make it discard its log. The
+ * operations that need the peer fail if it is not running or cannot serve requests.
+ */
 record LocalPeer(ErasingNode node, String group, PeerId id) {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** The peers of event groups that run here, or have a log or data here. */
+  /**
+   * Returns the peers of event groups that are running on this node, or that have a Raft log or a
+   * database on this node.
+   */
   static List<LocalPeer> allOf(ErasingNode node) {
     var prefix = PeerPersistence.ID_PREFIX;
     var withLog =
@@ -57,13 +65,22 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
     return new GroupPeers(node.system(), group, PeerId.setOf());
   }
 
-  /** Its records in the WAL. Empty with another journal plugin, which does not show them. */
+  /**
+   * Returns the range of records that this peer has in the node's write-ahead log (WAL). Returns
+   * empty if the peer stores its log through another journal plugin, which does not expose its
+   * records.
+   */
   Optional<StoredEvents> records() {
     var persistenceId = PeerPersistence.persistenceId(group, id);
     return Optional.ofNullable(WalExtension.stored(node.system()).get(persistenceId));
   }
 
-  /** Completes when the peer has applied all that its group has committed. */
+  /**
+   * Performs a follower read on the peer, which completes when the peer has applied all entries
+   * that its group had committed at the time of the call. The result contains the log index of the
+   * read, and the replica's fence, which identifies the last batch of writes that the replica has
+   * applied.
+   */
   CompletionStage<IndexedResult<Fence>> catchUp() {
     return peers()
         .<IndexedResult<Fence>>ask(
@@ -78,7 +95,10 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
             });
   }
 
-  /** The ids whose deleted data is hidden, but still has keys. */
+  /**
+   * Returns the persistence ids whose deleted data is already hidden from readers, but whose keys
+   * have not all been removed from the database yet. The peer first catches up with its group.
+   */
   CompletionStage<List<String>> unswept() {
     return catchUp()
         .thenCompose(fence -> replica().read(fence.result().lastBatch(), WriterHandover::read))
@@ -91,7 +111,12 @@ record LocalPeer(ErasingNode node, String group, PeerId id) {
             details -> details.orElseThrow(this::unavailable).durableIndex().isAtLeast(index));
   }
 
-  /** Whether a peer of the group may need a copy if the log is discarded through the index. */
+  /**
+   * Checks whether a peer of the group may still need log entries up to {@code index}. If the log
+   * were discarded, such a peer might have to copy the whole replica from another node.
+   *
+   * @param countsAbsent whether a peer that does not respond is assumed to need the entries
+   */
   CompletionStage<Boolean> isNeededByOthers(LogIndex index, boolean countsAbsent) {
     var needs =
         peers().all().stream()

@@ -15,17 +15,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Makes deleted data leave the files of this node within {@code erase-within}, as the right to
- * erasure of the GDPR requires.
+ * Ensures that deleted data is removed from this node's files within the time {@code
+ * pekko-raft.event-store.erase-within}, as the GDPR's right to erasure requires.
  *
- * <p>Deleting an event only hides it. Its bytes stay in the Raft log and in RocksDB's files until
- * these happen to be rewritten, which in an idle store is never. Rewriting them after each deletion
- * would cost too much. So each replica durably notes the time of its oldest deletion, and one
- * {@link ErasurePass} rewrites the files for all deletions since then. {@link ErasureJob} decides
- * when.
+ * <p>Deleting an event only hides it from readers. Its bytes remain in the Raft log and in
+ * RocksDB's files until these happen to be rewritten, which never happens in an idle store.
+ * Rewriting the files after each deletion would be too expensive. Each replica therefore durably
+ * records the time of its oldest deletion, and a single {@link ErasurePass} later rewrites the
+ * files for all deletions since that time. {@link ErasureJob} decides when a pass runs.
  *
  * <p>There is no coordinator. Each node learns of deletions through replication, so a node that was
- * down erases after it has returned. Backups and the archive are not erased. Thread-safe.
+ * down erases the data after it has returned. Backups and the archive (the continuous backup) are
+ * not erased. Thread-safe.
  */
 public final class NodeErasure implements Extension {
   private static final ExtensionKey<NodeErasure> ID = new ExtensionKey<>(NodeErasure::new);
@@ -42,13 +43,18 @@ public final class NodeErasure implements Extension {
   }
 
   /**
-   * @throws IllegalArgumentException if the deadline is invalid
+   * Returns the extension of the given actor system.
+   *
+   * @throws IllegalArgumentException if the setting {@code erase-within} is invalid
    */
   public static NodeErasure get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
-  /** Call it once, on a node whose event store has files. */
+  /**
+   * Starts the background job that erases deleted data. Call this method once, and only on a node
+   * whose event store keeps its data in files.
+   */
   public void start(
       NodeStore store, EventClient client, Scrub scrub, CheckpointService checkpoints) {
     var node = new ErasingNode(system, store, client, scrub, checkpoints, schedule, this::wake);
@@ -60,17 +66,27 @@ public final class NodeErasure implements Extension {
     started.ifPresent(it -> it.actor().wake());
   }
 
-  /** How long a deletion waits for projections. */
+  /**
+   * Returns the maximum time for which deleted events are retained for projections that have not
+   * processed them yet. This is half of {@code erase-within}.
+   */
   public Duration maxHold() {
     return schedule.eraseWithin().dividedBy(2);
   }
 
-  /** The time since this node has missed the deadline; zero if it has not. Does not block. */
+  /**
+   * Returns how long ago this node missed the deadline for erasing deleted data, or zero if no
+   * deadline has been missed. This method does not block.
+   */
   public Duration overdue() {
     return started.map(it -> it.job().overdue()).orElse(Duration.ZERO);
   }
 
-  /** Asks for a pass that begins after the first call with this id, and after the wait. */
+  /**
+   * Requests an erasure on this node, and returns its current progress. The request is served by a
+   * pass that starts after the first call with this id, and after the wait for {@code projections}
+   * is over. Further calls with the same id only return the progress.
+   */
   CompletionStage<Progress> request(String id, ProjectionWait projections) {
     return ask(job -> job.request(id, projections));
   }
@@ -81,7 +97,9 @@ public final class NodeErasure implements Extension {
 
   private CompletionStage<Progress> ask(Function<ErasureJob, Progress> question) {
     var progress = started.orElseThrow().actor().call(question);
-    wake(); // So only a request that an operator follows is checked often.
+    // Wake the job on each call, so that a request is checked often only while an operator is
+    // polling its progress.
+    wake();
     return progress;
   }
 }

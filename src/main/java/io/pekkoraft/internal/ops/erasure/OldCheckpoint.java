@@ -9,16 +9,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A checkpoint that may hold deleted data, so that an erasure has to wait for its end.
+ * A checkpoint that may contain deleted data, so that an {@link ErasurePass} must wait until the
+ * checkpoint has been deleted. A checkpoint is a point-in-time set of a replica's database files,
+ * which a backup reads, or which another node reads to copy the replica.
  *
- * <p>The checkpoint of a copy has a lease of 15 minutes, because its reader may be restarting. If
- * that reader has lost its disk instead, nobody closes the checkpoint. An operator who has
- * requested an erasure should not wait for that lease, so such an erasure shortens it.
+ * <p>The checkpoint for a replica copy has a lease of 15 minutes, because the reading node may be
+ * restarting. If that node has instead lost its disk, the checkpoint is never closed and remains
+ * until the lease expires. An operator who has requested an erasure should not have to wait that
+ * long, so a requested erasure shortens the lease.
  */
 record OldCheckpoint(ErasingNode node, Replica replica, long id) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
 
-  /** The checkpoints that a replica has now. */
+  /** Returns the checkpoints that the replica currently has. */
   static List<OldCheckpoint> allOf(ErasingNode node, Replica replica) {
     return replica.checkpointIds().stream()
         .map(id -> new OldCheckpoint(node, replica, id))
@@ -29,12 +32,19 @@ record OldCheckpoint(ErasingNode node, Replica replica, long id) {
     return !replica.checkpointIds().contains(id);
   }
 
-  /** Empty while the checkpoint is being created or deleted. */
+  /**
+   * Returns the description of this checkpoint, or empty while the checkpoint is being created or
+   * deleted.
+   */
   private Optional<Checkpoint> manifest() {
     return replica.checkpoints().stream().filter(it -> it.id() == id).findFirst();
   }
 
-  /** Deletes the checkpoint, or shortens its lease, if the erasure no longer waits for it. */
+  /**
+   * Limits how long the erasure waits for this checkpoint. If the deadline is near, the checkpoint
+   * is deleted, which aborts the copy or backup that reads it. Otherwise, if an operator has
+   * requested the erasure, the lease of a checkpoint for a replica copy is shortened.
+   */
   void endIfDue(Patience patience) {
     if (patience == Patience.NONE && !isGone()) {
       LOG.warn(
@@ -43,14 +53,17 @@ record OldCheckpoint(ErasingNode node, Replica replica, long id) {
           replica.name());
       replica.deleteCheckpoint(id);
     } else if (patience.endsStalledCopies()) {
-      // A backup has a short lease anyway.
+      // Shorten only the lease of a replica copy, because the lease of a backup is already short.
       manifest()
           .filter(it -> it.purpose() == Checkpoint.Purpose.COPY)
           .ifPresent(it -> node.checkpoints().shortenLease(it, node.schedule().stallTimeout()));
     }
   }
 
-  /** A sentence for the operator that says what the erasure waits for, and until when. */
+  /**
+   * Returns a sentence for the operator that describes what the erasure is waiting for, and for how
+   * long it will wait.
+   */
   String activity(Patience patience) {
     var group = replica.group();
     var purpose = manifest().map(Checkpoint::purpose);

@@ -17,10 +17,13 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.Address;
 
 /**
- * Lets an operator allow the deletion of a node's outvoted files. When the data of a replica
- * differs from that of the majority, its node moves its files into the {@link Quarantine}, and gets
- * a new copy. It keeps those files until an operator or an erasure releases them, in case the
- * majority was wrong. Thread-safe.
+ * Handles an operator's request to allow the deletion of a node's <em>outvoted</em> files, which
+ * are the files of a replica whose data differed from the majority of its group.
+ *
+ * <p>When such a difference is found, the node moves the replica's files into its {@link
+ * Quarantine} and copies the replica from another node. In case the majority was wrong, the node
+ * keeps the old files until an operator, or an erasure of deleted data, releases them. This class
+ * forwards the operator's request to the affected node. Thread-safe.
  */
 public final class OutvotedFiles {
 
@@ -32,7 +35,10 @@ public final class OutvotedFiles {
   private final TypedService<Empty, Released> service;
 
   /**
-   * @param own empty if this node has no files
+   * Creates the instance for this node, and registers the service that handles release requests
+   * from other nodes.
+   *
+   * @param own this node's quarantine, or empty if this node stores no files
    */
   public OutvotedFiles(Placement placement, Optional<Quarantine> own, Executor blocking) {
     this.placement = placement;
@@ -52,10 +58,15 @@ public final class OutvotedFiles {
         () -> new Released(own.map(it -> it.release("An operator")).orElse(List.of())), blocking);
   }
 
-  /** Fails with an {@link IllegalArgumentException} unless a node of that name runs. */
+  /**
+   * Releases the outvoted files of the named node for deletion, and returns their directories. The
+   * stage fails with an {@link IllegalArgumentException} if no node with that name is running.
+   */
   public CompletionStage<Released> release(String name) {
     if (placement.operations().isEmpty()) {
-      return CompletableFuture.completedStage(new Released(List.of())); // One replica has no vote.
+      // Without a cluster there is only one replica, which cannot differ from a majority, so there
+      // is nothing to release.
+      return CompletableFuture.completedStage(new Released(List.of()));
     }
 
     return placement
@@ -68,7 +79,9 @@ public final class OutvotedFiles {
 
   private CompletionStage<Released> releaseOn(String name, Address address) {
     if (address.equals(placement.node().orElseThrow().address())) {
-      return releaseOwn(); // Without a timeout, because large files take long to delete.
+      // Release this node's files directly and without a timeout, because deleting large files
+      // takes a long time.
+      return releaseOwn();
     }
     return service
         .call(Optional.of(address), new Empty(), TIMEOUT)

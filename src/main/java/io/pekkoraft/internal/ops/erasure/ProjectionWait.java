@@ -23,17 +23,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a requested erasure from beginning while a view may still have the rows that its handler
- * deletes for the erased data. It asks all groups, since such a row may be in another group than
- * its events. The wait has three conditions, which it checks in this order:
+ * Delays an erasure that an operator has requested until the views have deleted their rows for the
+ * deleted data. A view is a set of tables in the event store that a projection fills. For example,
+ * a customer's last event makes a projection's handler delete the customer's rows. If the erasure
+ * started before the handler had processed that event, the rows would remain on disk.
+ *
+ * <p>The wait queries all Raft groups of the event store, because a row may be stored in a
+ * different group than the events from which it was derived. Deleted data is first only hidden, and
+ * is <em>swept</em> when its keys have been removed in the background. The wait checks three
+ * conditions, in this order:
  *
  * <ol>
- *   <li>The deleted events are swept, so the offset of each projection has passed them.
- *   <li>No view has passed them without processing them ({@link RemainingRows}).
- *   <li>The rows that a rebuild has replaced, and those of a dropped view, are swept.
+ *   <li>The deleted events have been swept. Deleted events are retained for projections, so this
+ *       means that the offset of each projection has passed them.
+ *   <li>No view has passed the deleted events without processing them (see {@link RemainingRows}).
+ *   <li>The rows that a rebuild of a view has replaced, and the rows of dropped views, have been
+ *       swept.
  * </ol>
  *
- * <p>A forced erasure cuts the first condition short, and leaves out the second. Not thread-safe.
+ * <p>A forced erasure has the events swept without waiting for the projections, and skips the
+ * second condition. Not thread-safe.
  */
 final class ProjectionWait {
   private static final Logger LOG = LoggerFactory.getLogger(NodeErasure.class);
@@ -43,7 +52,10 @@ final class ProjectionWait {
   private final boolean isForced;
   private final RemainingRows remainingRows;
 
-  /** The deletions up to this offset count, so that later ones can't prolong the wait. */
+  /**
+   * The offset up to which deletions are waited for. It is fixed at the end of the store when it is
+   * first read successfully, so that later deletions cannot prolong the wait.
+   */
   private CompletableFuture<Long> awaitedTo =
       CompletableFuture.failedFuture(new IllegalStateException("It was not read yet."));
 
@@ -52,8 +64,12 @@ final class ProjectionWait {
   private boolean isOver;
 
   /**
-   * @param entity the qualified id whose deletion counts; empty for all
-   * @param isForced whether these deletions stop waiting, which gives the projections a gap
+   * Creates the wait for one erasure request.
+   *
+   * @param entity the namespace-qualified persistence id whose deletion is waited for, or empty to
+   *     wait for all deletions
+   * @param isForced whether the deleted events are removed without waiting for the projections. A
+   *     projection that has not processed them then misses them permanently
    */
   ProjectionWait(Optional<String> entity, boolean isForced) {
     this.entity = entity;
@@ -65,15 +81,20 @@ final class ProjectionWait {
     return isOver;
   }
 
-  /** What the erasure waits for, as a sentence; empty before the first answer, and at the end. */
+  /**
+   * Returns a description for the operator of what the erasure is waiting for. Returns empty before
+   * the first check has produced a result, and after the wait is over.
+   */
   Optional<String> obstacle() {
     return obstacle;
   }
 
   /**
-   * Takes the answer of the groups, and asks them again if the wait is not over.
+   * Processes the result of the previous check if it has arrived, and starts a new check if the
+   * wait is not over. This method does not block.
    *
-   * @param onOver is called when an answer has come that ends the wait
+   * @param onOver a callback that runs when a check finds that all conditions are met. The caller
+   *     should then call this method again, so that the result is processed
    */
   void check(EventClient client, Runnable onOver) {
     if (isOver || answer.filter(it -> !it.isDone()).isPresent()) {
@@ -143,7 +164,11 @@ final class ProjectionWait {
         .thenCompose(projections -> remainingRows.find(client, projections));
   }
 
-  /** It follows {@link #ofViews}, which no longer sees a generation whose sweep has begun. */
+  /**
+   * Checks that no deleted rows of views are still waiting to be swept, and returns the reason to
+   * wait otherwise. This check must run after {@link #ofViews}, which no longer sees the replaced
+   * or dropped rows of a view once their sweep has started.
+   */
   private CompletionStage<Optional<String>> ofOldRows(EventClient client) {
     return client
         .askAllGroups(ListUnswept::new, TIMEOUT)
@@ -178,7 +203,9 @@ final class ProjectionWait {
   }
 
   /**
-   * A sentence and a space if the projection can't catch up without an operator; otherwise empty.
+   * Returns a sentence for the operator, followed by a space, if the projection cannot catch up
+   * without intervention because it is paused or an instance was rejected. Otherwise returns the
+   * empty string.
    */
   private static String whyStandingStill(ProjectionState projection) {
     var name = projection.name();

@@ -27,32 +27,50 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds a view that may still have the rows of deleted entities, although its offsets have passed
- * their events. For example, a customer's last event makes the handler delete 800 rows. If the
- * handler fails on it and the event is skipped, nothing holds the deletion back, and all rows stay.
+ * Finds a view that may still contain rows of deleted entities, although its offsets have passed
+ * the events of those entities. A view is a set of tables in the event store that a projection
+ * fills. {@link ProjectionWait} uses this check so that a requested erasure does not report success
+ * while such rows exist.
  *
- * <p>An accepted gap is no reason. Such a view lacks the first events of some entities, but gets
- * their last ones. Projections without a view are not checked, because the store neither has their
- * results nor can rebuild them.
+ * <p>For example, a customer's last event makes the projection's handler delete 800 rows. If the
+ * handler fails on that event and the event is skipped, the projection no longer delays the removal
+ * of the customer's events, but all 800 rows remain.
  *
- * <p>Call it only after the deleted events are swept, so that no view can still skip or miss one.
+ * <p>The check examines each <em>build</em> of a view, that is, the rows that are being served and
+ * the rows that a rebuild is filling. It does not report a view merely because an operator has
+ * accepted a gap, which means that events were removed before the view read them. Such a view has
+ * missed the first events of some entities, but still receives their last events. Projections
+ * without a view are not checked, because the store neither holds their results nor can rebuild
+ * them.
+ *
+ * <p>Run the check only after the deleted events have been swept (physically removed), so that no
+ * view can skip or miss one of them afterwards.
  */
 final class RemainingRows {
   private final Optional<String> entity;
   private final Duration timeout;
 
-  /** The skips whose events still existed at an earlier check. Later deletions don't count. */
+  /**
+   * The records of skipped events for which an earlier check found that the event still existed.
+   * They are not checked again, because a deletion that happens later is not part of this erasure.
+   */
   private final Set<SkipRecord> ofStoredEvents = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param entity the qualified id whose rows count; empty for those of all deleted events
+   * Creates the check for one erasure request.
+   *
+   * @param entity the namespace-qualified persistence id whose rows are of interest, or empty for
+   *     the rows of all deleted events
    */
   RemainingRows(Optional<String> entity, Duration timeout) {
     this.entity = entity;
     this.timeout = timeout;
   }
 
-  /** Returns the reason and its remedies as sentences; empty if no view can have such rows. */
+  /**
+   * Looks for the first view that may still contain rows of the deleted data. Returns a message for
+   * the operator with the reason and the remedies, or empty if no view can contain such rows.
+   */
   CompletionStage<Optional<String>> find(EventClient client, List<ProjectionState> projections) {
     var builds =
         projections.stream()
@@ -85,7 +103,8 @@ final class RemainingRows {
     var retired = SourcePositions.ofGivenUp(build).stream().filter(this::mayRead).toList();
     List<Supplier<CompletionStage<Optional<String>>>> checks =
         List.of(
-            // A view that is paused has not stored its gap yet.
+            // Check for missed events directly, because a paused view has not yet recorded that it
+            // has missed events.
             () -> reasonIf(gaps.lacksSweptEvents(build), "has missed deleted events"),
             () ->
                 reasonIf(
@@ -100,7 +119,11 @@ final class RemainingRows {
     return condition.thenApply(holds -> Optional.of(reason).filter(it -> holds));
   }
 
-  /** A release that does not declare a table can't delete rows from it. */
+  /**
+   * Returns a reason if the view has a non-empty table that has missed events, because a release of
+   * the application that does not declare the table has processed them. Such a release cannot have
+   * deleted rows from the table.
+   */
   private static Optional<String> partialTableOf(ProjectionState build) {
     return build.view().orElseThrow().tables().stream()
         .filter(table -> table.lacksEvents() && table.rows() > 0)
@@ -132,11 +155,18 @@ final class RemainingRows {
     return entity.map(skip::mayBeOf).orElse(true) && !ofStoredEvents.contains(skip);
   }
 
-  /** A deleted state has a tombstone. A state that is not found was only written again. */
+  /**
+   * Checks whether the event or durable state that a projection has skipped has since been deleted.
+   * An event is deleted if it is no longer found at its offset. A deleted durable state leaves a
+   * tombstone, so a state that is not found at its offset has only been overwritten, and does not
+   * count as deleted.
+   */
   private CompletionStage<Boolean> isDeleted(
       SkipRecord skip, List<Feed> sources, EventClient client) {
     if (skip.number().filter(offset -> offset > 0).isEmpty()) {
-      return completedStage(true); // The application has its own type of offsets.
+      // The application uses its own type of offsets, so the skipped event cannot be looked up.
+      // Assume that it was deleted.
+      return completedStage(true);
     }
     return FeedLookup.at(Offsets.ofWhole(skip.number().get()), sources, client, timeout)
         .thenApply(
@@ -175,7 +205,10 @@ final class RemainingRows {
         + " --force.";
   }
 
-  /** Checks one item at a time, up to the first result. */
+  /**
+   * Runs {@code check} on one item after another, and returns the first non-empty result without
+   * checking the remaining items.
+   */
   private static <T> CompletionStage<Optional<String>> firstOf(
       List<T> items, Function<T, CompletionStage<Optional<String>>> check) {
     CompletionStage<Optional<String>> found = completedStage(Optional.empty());

@@ -20,17 +20,23 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The part of an {@link ErasurePass} for one replica: it empties the peer's log, and has RocksDB
- * rewrite the replica's files. A replica that has to wait, for example for a leader, does not hold
- * up the others.
+ * The part of an {@link ErasurePass} that removes deleted data from one replica. It makes the
+ * replica's Raft peer discard its log, and then makes RocksDB rewrite the replica's database files.
+ * Each replica has its own state, so a replica that has to wait, for example for a leader, does not
+ * delay the other replicas.
  *
- * <p>Many states ask an actor. So a step has two halves: {@link #ask} sends the question, and
- * {@link #advance} takes the answer. Only these two change the fields.
+ * <p>Many states must query an actor, so each step has two halves: {@link #ask} sends the request,
+ * and {@link #advance} processes the response. Only these two methods change the fields, and the
+ * callbacks that run on other threads do not.
  */
 final class ReplicaPass {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** In their order. The text continues "It waits for". */
+  /**
+   * The states of the erasure of one replica, in the order in which they run. The text of each
+   * state completes the sentence "It waits for" in the status for the operator, with the group's
+   * name in place of {@code %s}.
+   */
   private enum State {
     RECEIVING_COPY("a copy of %s from another node"),
     SWEEPING("a large deletion in %s"),
@@ -58,31 +64,48 @@ final class ReplicaPass {
   private CompletableFuture<Supplier<State>> answer = new CompletableFuture<>();
   private Optional<String> failure = Optional.empty();
 
-  /** After a failure of the disk, which must not cause one rewrite after another. */
+  /**
+   * The time until which no work is started after a storage failure. Without this pause, a failing
+   * disk would cause one rewrite after another.
+   */
   private Instant pausedUntil;
 
   private long copiedBytes;
   private Instant lastCopyProgress;
 
-  /** The ids whose deletion began before this pass, and has keys left; empty until it is read. */
+  /**
+   * The persistence ids whose deletion was in progress when this pass first checked, and whose keys
+   * have not all been removed yet. The {@code Optional} is empty until the first check.
+   */
   private Optional<List<String>> unswept = Optional.empty();
 
-  /** Empty if the replica has had no deletion. */
+  /**
+   * The erasure of the replica's database. Empty until the state {@code SWEEPING} has completed,
+   * and also if the replica has no deletions to erase.
+   */
   private Optional<ReplicaErasure> erasure = Optional.empty();
 
   private final List<OldCheckpoint> olderCheckpoints = new ArrayList<>();
   private LogIndex applied = LogIndex.ZERO;
 
-  /** The records of the WAL that must go. */
+  /**
+   * The range of this peer's records in the write-ahead log (WAL) that may contain deleted data,
+   * and that must therefore be deleted.
+   */
   private Optional<StoredEvents> oldRecords = Optional.empty();
 
-  /** What {@code CLOSING_HANDLES} or {@code DELETING_FILES} waits for. */
+  /**
+   * The condition that the state {@code CLOSING_HANDLES} or {@code DELETING_FILES} is waiting for.
+   */
   private BooleanSupplier condition = () -> true;
 
   private Optional<CompletableFuture<BooleanSupplier>> rewrite = Optional.empty();
 
   /**
-   * @param isLogDue whether the log must go even if the replica has had no deletion
+   * Creates the erasure pass for one replica.
+   *
+   * @param isLogDue whether the Raft log must be discarded even if the replica has no deletions to
+   *     erase. This is necessary after a replica of the node has been removed or replaced by a copy
    */
   ReplicaPass(ErasingNode node, LocalPeer peer, boolean isLogDue) {
     this.node = node;
@@ -96,7 +119,10 @@ final class ReplicaPass {
     return state == State.DONE;
   }
 
-  /** Whether its last step has failed, for example because the replica can't be opened. */
+  /**
+   * Returns true if the last step has failed, for example because the replica's database cannot be
+   * opened.
+   */
   boolean isFailing() {
     return failure.isPresent();
   }
@@ -105,12 +131,18 @@ final class ReplicaPass {
     return rewrite.isPresent();
   }
 
-  /** Whether it has had anything to erase. */
+  /**
+   * Returns true if this pass has had anything to erase, either in the replica's database or in its
+   * Raft log.
+   */
   boolean hasErased() {
     return isLogDue || erasure.isPresent();
   }
 
-  /** A sentence for the operator. */
+  /**
+   * Returns a sentence for the operator that describes what this pass is waiting for, or why its
+   * last step has failed.
+   */
   String activity(Patience patience) {
     if (failure.isPresent()) {
       return failure.get();
@@ -126,9 +158,11 @@ final class ReplicaPass {
   }
 
   /**
-   * Begins a step. Call {@link #advance} when the result has completed.
+   * Starts the next step. Call {@link #advance} when the returned future has completed.
    *
-   * @param mayRewrite false while another replica is rewritten, which takes as much space again
+   * @param mayRewrite false while another replica's database is being rewritten. Only one database
+   *     is rewritten at a time, because a rewrite temporarily doubles the disk space that the
+   *     database uses
    */
   CompletableFuture<?> ask(Patience patience, boolean mayRewrite) {
     try {
@@ -139,7 +173,10 @@ final class ReplicaPass {
     return answer;
   }
 
-  /** Ends the step, and returns whether it has reached the next state. */
+  /**
+   * Completes the step that {@link #ask} has started, and returns true if the state has changed. A
+   * failure of the step is recorded instead of being thrown.
+   */
   boolean advance() {
     var before = state;
     try {
@@ -155,7 +192,11 @@ final class ReplicaPass {
     }
   }
 
-  /** A replica that has failed may have lost writes, and then applies its deletions again. */
+  /**
+   * Restarts this pass from its first state, after a pause. This is necessary after a storage
+   * failure, because the replica may have lost writes, in which case it applies the deletions
+   * again.
+   */
   private void beginAgain() {
     state = State.RECEIVING_COPY;
     erasure = Optional.empty();
@@ -171,7 +212,9 @@ final class ReplicaPass {
     return switch (state) {
       case RECEIVING_COPY -> enterIf(!hasCopy, State.SWEEPING);
       case SWEEPING -> when(peer.unswept(), this::onUnswept);
-      // After a copy, the log may still have to bring payloads that the data no longer has.
+      // Catch up before discarding the log. After the replica has been copied from another node,
+      // its log may still receive entries with payloads that are already deleted in the copied
+      // database.
       case CATCHING_UP -> catchUp(State.SYNCING_LOG);
       case SYNCING_LOG -> when(peer.isDurable(applied), this::onDurable);
       case DISCARDING_LOG -> discardLog(patience);
@@ -192,7 +235,10 @@ final class ReplicaPass {
   }
 
   /**
-   * @param next runs in {@link #advance}, so it may change fields
+   * Returns the result of a step whose next state depends on an asynchronous response.
+   *
+   * @param next computes the next state from the response. It runs in {@link #advance}, so it may
+   *     change fields
    */
   private static <T> CompletionStage<Supplier<State>> when(
       CompletionStage<T> question, Function<T, State> next) {
@@ -200,8 +246,12 @@ final class ReplicaPass {
   }
 
   /**
-   * Returns whether an unfinished copy has files. A copy that goes on is left alone, because its
-   * source has the same deadline, and ends it in time. One that stands still has lost its source.
+   * Tracks the progress of an unfinished copy of this replica from another node, and returns true
+   * if such a copy has files on this node.
+   *
+   * <p>A copy that is making progress is left alone, because the source node has the same erasure
+   * deadline and aborts the copy in time. A stalled copy is assumed to have lost its source, so its
+   * files are deleted if {@code patience} allows that.
    */
   private boolean watchCopy(Patience patience) {
     var bytes = peer.replica().copiedBytes();
@@ -217,17 +267,24 @@ final class ReplicaPass {
     return bytes > 0;
   }
 
-  /** A large deletion hides its data at once, but removes the keys over many batches. */
+  /**
+   * Waits until the deletions that are in progress have removed all their keys, and then starts the
+   * erasure of the database. A large deletion hides its data immediately, but removes the keys over
+   * many batches of writes.
+   *
+   * @param ids the persistence ids whose deleted data currently still has keys
+   */
   private State onUnswept(List<String> ids) {
     var left = unswept.orElse(ids).stream().filter(Set.copyOf(ids)::contains).toList();
     unswept = Optional.of(left);
     if (!left.isEmpty()) {
-      // A writer that has failed to start resumes its deletions only with the next request.
+      // Send a read request to the group's writer (the actor that proposes its writes). If the
+      // writer has failed to start, it resumes its deletions only when the next request arrives.
       node.client().ask(new Describe(left.get(0)), TIMEOUT);
       return state;
     }
-    // The peer is up to date, so it needs no copy. One that has had no bytes yet may still get
-    // some.
+    // Abort any copy from another node, because the peer is up to date and does not need it. A copy
+    // that has received no bytes yet could otherwise still receive deleted data.
     peer.replica().discardCopy();
     erasure = peer.replica().beginErasure();
     olderCheckpoints.clear();
@@ -250,8 +307,10 @@ final class ReplicaPass {
   }
 
   /**
-   * Ends when the WAL has deleted each record that the peer had written. Under load, the peer must
-   * discard its log several times, because one record may hold both old and newer entries.
+   * Makes the peer discard its Raft log, unless a follower that the pass waits for still needs the
+   * entries. The state is complete when the write-ahead log has deleted all of {@code oldRecords}.
+   * Under load, the peer must discard its log several times, because one record may contain both
+   * old and newer entries.
    */
   private CompletionStage<Supplier<State>> discardLog(Patience patience) {
     var haveGone = oldRecords.flatMap(old -> peer.records().map(now -> now.first() > old.last()));
@@ -259,7 +318,8 @@ final class ReplicaPass {
       return enter(State.RELEASING_BATCHES);
     }
     var through = applied;
-    // Another journal plugin does not show what it has deleted.
+    // With another journal plugin, continue after discarding the log once, because such a plugin
+    // does not expose which records it has deleted.
     var next = haveGone.isEmpty() ? State.RELEASING_BATCHES : state;
     CompletionStage<Boolean> isNeeded =
         patience == Patience.NONE
@@ -276,8 +336,11 @@ final class ReplicaPass {
   }
 
   /**
-   * The retained batches have the deleted payloads too. Those for the archive are always awaited,
-   * because dropping them would leave a gap in it.
+   * Waits until the replica no longer retains batches of writes from before this erasure, because
+   * those batches also contain the deleted payloads. A replica retains batches for its checkpoints
+   * and for the archive (the continuous backup). Checkpoints are aborted when the deadline is near.
+   * Batches for the archive are always waited for, because dropping them would leave a gap in the
+   * archive.
    */
   private State releaseBatches(Patience patience) {
     if (erasure.isEmpty()) {
@@ -288,7 +351,8 @@ final class ReplicaPass {
     if (erasure.get().hasRetainedWrites()) {
       return state;
     }
-    // A compaction keeps a value while an older read handle can see it.
+    // Wait for the open read handles to close before rewriting, because a compaction keeps every
+    // value that an older read handle can still see.
     condition = erasure.get().whenHandlesEnd();
     return State.CLOSING_HANDLES;
   }
@@ -306,7 +370,9 @@ final class ReplicaPass {
     return State.DELETING_FILES;
   }
 
-  /** Durably records that the replica's deleted data has left all files of the node. */
+  /**
+   * Durably records that the replica's deleted data has been removed from all files of the node.
+   */
   void end() {
     erasure.ifPresent(ReplicaErasure::end);
   }

@@ -1,6 +1,9 @@
 /**
- * Removes deleted payloads from the files of a node. {@code ErasureJob} decides when, {@code
- * ErasurePass} does it, and {@code ClusterErasure} asks all nodes.
- * docs/internals/decisions/event-store.md has the design.
+ * Removes the bytes of deleted data from the files of a node, which is called an <em>erasure</em>.
+ * A deletion alone only hides the data from readers.
+ *
+ * <p>{@code NodeErasure} is the entry point on each node. {@code ErasureJob} decides when to erase,
+ * {@code ErasurePass} rewrites the files, and {@code ClusterErasure} forwards an operator's request
+ * to all nodes. The design is described in docs/internals/decisions/event-store.md.
  */
 package io.pekkoraft.internal.ops.erasure;

@@ -9,8 +9,9 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Finds the first expiry among a node's certificates for other nodes and for HTTP. For one thread
- * at a time.
+ * Finds the earliest expiry time among a node's TLS certificates, which are used for connections to
+ * other nodes and for HTTPS. {@link MetricsCollector} exports this time as a gauge. Only one thread
+ * at a time may use an instance.
  */
 final class CertificateExpiry {
   private final ActorSystem<?> system;
@@ -20,7 +21,10 @@ final class CertificateExpiry {
     this.system = system;
   }
 
-  /** NaN without a certificate. May block. */
+  /**
+   * Returns the earliest expiry time in seconds since 1970, or NaN if the node has no certificate.
+   * This method may block while it reads files.
+   */
   double epochSeconds() {
     if (http.isEmpty()) {
       http =

@@ -23,8 +23,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Gauges for the {@link ClusterStatus} as this node sees it. The number of their time series does
- * not depend on the number of groups or nodes.
+ * The gauges for the {@link ClusterStatus} as this node sees it, and for projections, the clock,
+ * downing and the erasure of deleted data. {@link MetricsCollector} polls these values and passes
+ * them to the update methods. The number of time series does not depend on the number of Raft
+ * groups or nodes.
  */
 final class ClusterGauges {
   private static final String ANY_QUERY = "(any)";
@@ -110,7 +112,11 @@ final class ClusterGauges {
     setEach(RaftMeter.VIEW_SIZE, views, it -> it.view().get().bytes());
   }
 
-  /** It is 0 only if each instance is known to have caught up. */
+  /**
+   * Returns the highest lag among the instances of a projection, in seconds. The result is 0 only
+   * if every instance is known to have caught up. It is NaN if no instance is known to lag, but
+   * there are no instances or the lag of an instance is unknown.
+   */
   static double lagSeconds(List<Optional<Long>> millis) {
     long highest = millis.stream().flatMap(Optional::stream).max(Long::compare).orElse(0L);
     var isKnown = !millis.isEmpty() && millis.stream().allMatch(Optional::isPresent);
@@ -167,7 +173,7 @@ final class ClusterGauges {
     return new Row(Tags.of("state", state), count);
   }
 
-  /** An unknown value is exported as NaN. */
+  /** Sets a gauge to the given value, or to NaN if the value is unknown. */
   private void set(RaftMeter meter, Optional<Number> value) {
     gauges.set(meter, value.orElse(Double.NaN));
   }

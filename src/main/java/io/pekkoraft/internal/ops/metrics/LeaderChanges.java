@@ -8,13 +8,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Counts the recent leaders of each group on this node, so that one gauge shows the most unstable
- * of any number of groups. Not thread-safe.
+ * Counts the recent leader changes of each Raft group on this node. Only the highest count is
+ * exported, so that a single gauge reveals an unstable group however many groups there are. Not
+ * thread-safe.
  */
 final class LeaderChanges {
   static final Duration WINDOW = Duration.ofMinutes(15);
 
-  /** For each group, when this node first saw the leader of each term, in nanoseconds. */
+  /**
+   * For each group and term, the monotonic time in nanoseconds at which this node first saw the
+   * leader of that term.
+   */
   private final Map<String, Map<Term, Long>> leaders = new HashMap<>();
 
   void record(RoleChanged event, long nowNanos) {
@@ -25,7 +29,10 @@ final class LeaderChanges {
     }
   }
 
-  /** The highest number of new leaders that one group has had within the {@link #WINDOW}. */
+  /**
+   * Returns the highest number of new leaders that any one group has had within the last {@link
+   * #WINDOW}, and discards older records.
+   */
   int max(long nowNanos) {
     leaders
         .values()

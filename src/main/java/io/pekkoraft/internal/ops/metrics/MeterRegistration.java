@@ -30,14 +30,19 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Sets up the meter registry of an actor system, registers the meters of the node, and decides
- * which groups get meters of their own.
+ * The extension that sets up metrics for an actor system. It chooses the Micrometer registry,
+ * registers the node-wide meters, and starts the {@link MetricsCollector}. It also decides which
+ * Raft groups have their own meters, because a node with many groups would otherwise export too
+ * many time series.
  */
 final class MeterRegistration implements Extension {
   private static final ExtensionKey<MeterRegistration> ID =
       new ExtensionKey<>(MeterRegistration::new);
 
-  /** The parentheses are not allowed in the name of a group, so no group has this tag. */
+  /**
+   * The tag value that is shared by all groups without their own meters. A group name cannot
+   * contain parentheses, so this value cannot collide with a real group.
+   */
   private static final String OTHER_GROUPS_TAG = "(other)";
 
   private final MeterRegistry registry;
@@ -50,7 +55,11 @@ final class MeterRegistration implements Extension {
    */
   private final Map<String, DoubleSupplier> droppedCounts;
 
-  /** Kept for the same reason. */
+  /**
+   * The functions that supply the counters of the scrub (the background check for corrupt data).
+   * This field keeps them from being garbage-collected, because a registry has only weak references
+   * to them.
+   */
   private final Map<RaftMeter, DoubleSupplier> scrubCounts;
 
   private MeterRegistration(ActorSystem<?> system) {
@@ -96,7 +105,10 @@ final class MeterRegistration implements Extension {
         MetricsCollector.create(this, settings.interval()), "raft-meters", RaftDispatchers.PEERS);
   }
 
-  /** A separate class, so that the optional dependency is loaded only when it is used. */
+  /**
+   * Wraps the Prometheus registry. This is a separate class so that the optional Prometheus
+   * dependency is loaded only when it is used.
+   */
   private static final class Prometheus {
     private final PrometheusMeterRegistry registry =
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -134,14 +146,17 @@ final class MeterRegistration implements Extension {
     return registry;
   }
 
-  /** All metrics in Prometheus's format; empty if Micrometer's global registry is used instead. */
+  /**
+   * Returns all metrics in Prometheus's text format, or empty if Micrometer's global registry is
+   * used instead of a Prometheus registry.
+   */
   Optional<String> scrape() {
     return exposition.map(Supplier::get);
   }
 
   /**
-   * Gives the group meters of its own unless {@code max-groups} is reached, and returns whether the
-   * group has its own meters.
+   * Returns true if the group has its own meters. A group that is seen for the first time is
+   * granted its own meters unless the limit {@code pekko-raft.metrics.max-groups} has been reached.
    */
   boolean admit(String group) {
     return groupLimit.admit(group);

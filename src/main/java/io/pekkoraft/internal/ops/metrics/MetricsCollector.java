@@ -40,8 +40,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * An actor that counts the warnings and snapshots of the peers on this node, and polls their status
- * and that of the cluster to update the gauges.
+ * An actor that keeps the node's event counters and gauges up to date. It subscribes to the events
+ * of the Raft peers on this node to count their warnings, snapshots and leader changes. It also
+ * periodically polls the status of those peers, the cluster, the projections and the TLS
+ * certificates, and updates the gauges with the results.
  */
 final class MetricsCollector {
   private final ActorContext<Message> context;
@@ -60,9 +62,11 @@ final class MetricsCollector {
   private record EventPublished(RaftEvent event) implements Message {}
 
   /**
-   * Each poll has a loop of its own, because one may wait for other nodes or for the disk.
+   * Tells the actor to poll one source of gauge values. Each source is polled in its own loop, so
+   * that a source that waits for other nodes or for the disk does not delay the other sources.
    *
-   * @param request returns the update of the gauges, which this actor runs
+   * @param request starts the poll. Its result is an action that updates the gauges, which this
+   *     actor runs
    */
   private record Poll(Supplier<CompletionStage<Runnable>> request) implements Message {}
 
@@ -138,7 +142,10 @@ final class MetricsCollector {
     return Behaviors.same();
   }
 
-  /** The next poll is scheduled only when this one has ended, so that polls can't accumulate. */
+  /**
+   * Applies the result of a poll, and schedules the next poll of the same source. Scheduling only
+   * after completion prevents slow polls from accumulating.
+   */
   private Behavior<Message> update(Polled polled) {
     polled.update().ifPresent(Runnable::run);
     timers.startSingleTimer(polled.poll(), interval);
@@ -146,7 +153,8 @@ final class MetricsCollector {
   }
 
   private CompletionStage<Runnable> pollPeers() {
-    // Asking would create the registry, which fails while the actor system terminates.
+    // Query the peers only if the PeerRegistry already exists. The query would otherwise create the
+    // registry, which fails while the actor system is terminating.
     CompletionStage<List<Explanation>> answers =
         PeerRegistry.isUsed(system)
             ? ExplanationCollector.ofLocalPeers(system, interval)
@@ -193,8 +201,8 @@ final class MetricsCollector {
   }
 
   /**
-   * Gauges for the status of peers. The gauges of a peer that has stopped or does not answer are
-   * removed.
+   * The gauges for the status of the Raft peers on this node. The gauges of a peer that has stopped
+   * or does not respond are removed.
    */
   static final class PeerStatusGauges {
     private static final Map<RaftMeter, ToLongFunction<RaftStatus>> VALUES =
@@ -221,7 +229,10 @@ final class MetricsCollector {
     private final PolledGauges gauges;
 
     /**
-     * @param isAdmitted tests whether a group has gauges of its own
+     * Creates the gauges for the peers.
+     *
+     * @param isAdmitted returns true for the name of a group that has its own gauges. The peers of
+     *     other groups count only toward the node-wide gauges
      */
     PeerStatusGauges(PolledGauges gauges, Predicate<String> isAdmitted) {
       this.isAdmitted = isAdmitted;

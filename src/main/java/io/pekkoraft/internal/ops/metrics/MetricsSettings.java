@@ -6,18 +6,22 @@ import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import java.time.Duration;
 
 /**
- * The settings in {@code pekko-raft.metrics}; {@code reference.conf} has their defaults.
+ * The settings in the configuration section {@code pekko-raft.metrics}. Their defaults are in
+ * {@code reference.conf}.
  *
- * @param prometheus whether to use a Prometheus registry; if false, Micrometer's global registry is
- *     used
- * @param maxGroups the maximum number of groups that have meters of their own; at least 0
- * @param interval the time between two status requests to the peers
+ * @param prometheus true to use a Prometheus registry, and false to use Micrometer's global
+ *     registry
+ * @param maxGroups the maximum number of Raft groups that have their own meters, at least 0
+ * @param interval the time between two polls of the values for the gauges. This is an internal
+ *     limit rather than a setting in that section
  */
 record MetricsSettings(boolean prometheus, int maxGroups, Duration interval) {
   private static final String SECTION = "pekko-raft.metrics";
 
   /**
-   * @throws IllegalArgumentException when a value is invalid
+   * Reads the settings from the configuration.
+   *
+   * @throws IllegalArgumentException if a value is invalid
    */
   static MetricsSettings of(Config config) {
     var metrics = config.getConfig(SECTION);

@@ -16,9 +16,14 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Records Raft metrics with Micrometer, if the settings select {@code micrometer}. */
+/**
+ * Records the metrics of Raft peers and entity types with Micrometer. This factory is used if
+ * {@code pekko-raft.monitoring.metrics} selects {@code micrometer}.
+ */
 public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   /**
+   * Creates the factory.
+   *
    * @throws IllegalStateException if Micrometer is not on the class path
    */
   public MicrometerRaftMetrics() {

@@ -10,9 +10,15 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
-/** Records journal metrics with Micrometer, if the settings select {@code micrometer}. */
+/**
+ * Records the metrics of the node's write-ahead log (WAL) with Micrometer. The WAL stores the Raft
+ * logs, and is called "journal" in the meter names. This factory is used if {@code
+ * pekko-raft.monitoring.metrics} selects {@code micrometer}.
+ */
 public final class MicrometerWalMetrics implements WalMetrics.Factory {
   /**
+   * Creates the factory.
+   *
    * @throws IllegalStateException if Micrometer is not on the class path
    */
   public MicrometerWalMetrics() {

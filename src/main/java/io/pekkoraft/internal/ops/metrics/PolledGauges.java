@@ -10,9 +10,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The time series of polled gauges. An update changes their values in place. Micrometer's {@code
- * MultiGauge} would remove each series and add it again, and a scrape that misses it meanwhile
- * resets its pending alerts.
+ * Holds the time series of gauges whose values are polled periodically, and whose set of tags may
+ * change between polls.
+ *
+ * <p>An update changes the value of an existing series in place. Micrometer's {@code MultiGauge}
+ * would instead remove each series and add it again. A Prometheus scrape between these two steps
+ * would miss the series, which resets the pending alerts for that series.
  */
 final class PolledGauges {
   private final MeterRegistry registry;
@@ -26,12 +29,15 @@ final class PolledGauges {
     this.registry = registry;
   }
 
-  /** Sets a single series without tags. */
+  /** Sets the value of a gauge that has a single time series without tags. */
   void set(RaftMeter meter, Number value) {
     set(meter, List.of(new Row(Tags.empty(), value)));
   }
 
-  /** Removes the series that are not among the rows. */
+  /**
+   * Sets all time series of a gauge, with one row for each series. New series are registered, and
+   * existing series that have no row are removed.
+   */
   void set(RaftMeter meter, List<Row> rows) {
     var series = byMeter.computeIfAbsent(meter, first -> new HashMap<>());
     var next = new HashMap<Tags, Series>();

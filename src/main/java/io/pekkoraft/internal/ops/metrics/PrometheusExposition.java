@@ -14,7 +14,10 @@ public final class PrometheusExposition {
 
   private PrometheusExposition() {}
 
-  /** The current metrics; empty if metrics are disabled or use Micrometer's global registry. */
+  /**
+   * Returns the current metrics in Prometheus's text format, or empty if metrics are disabled or
+   * use Micrometer's global registry.
+   */
   public static Optional<String> of(ActorSystem<?> system) {
     return FactorySetting.usesMicrometer(system)
         ? MeterRegistration.get(system).scrape()

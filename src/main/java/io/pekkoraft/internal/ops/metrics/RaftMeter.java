@@ -170,8 +170,8 @@ public enum RaftMeter {
   static final String PREFIX = "pekko.raft.";
 
   /**
-   * The upper bounds of a timer's buckets. There are only a few buckets, because each is a time
-   * series.
+   * The upper bounds of the histogram buckets of every timer. There are only a few buckets, because
+   * each bucket is a separate time series.
    */
   private static final Duration[] BUCKETS =
       List.of(0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0, 1024.0, 4096.0)
@@ -193,7 +193,7 @@ public enum RaftMeter {
     this.description = description;
   }
 
-  /** The name of the meter in Micrometer, such as {@code pekko.raft.commands}. */
+  /** Returns the name of the meter in Micrometer, such as {@code pekko.raft.commands}. */
   public String meterName() {
     return meterName;
   }
@@ -224,8 +224,9 @@ public enum RaftMeter {
   }
 
   /**
-   * Removes the meter of an earlier actor system of this process. Micrometer would otherwise keep
-   * the earlier meter and ignore the new one.
+   * Removes a meter with the same name and tags that was registered earlier, for example by a
+   * previous actor system in this process. Micrometer would otherwise keep the earlier meter and
+   * ignore the new one.
    */
   private static void removeEarlier(MeterRegistry registry, @Nullable Meter earlier) {
     if (earlier != null) {

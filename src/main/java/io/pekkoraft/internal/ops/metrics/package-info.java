@@ -1,8 +1,8 @@
 /**
- * Micrometer meters for the cluster, entity types, peers, nodes and the journal, and their export
- * to Prometheus. {@code RaftMeter} lists every meter.
+ * Micrometer meters for the cluster, entity types, Raft peers, nodes and the write-ahead log, and
+ * their export to Prometheus. {@code RaftMeter} lists every meter.
  *
- * <p>Micrometer is an optional dependency, which no other package uses.
+ * <p>Micrometer is an optional dependency, and no other package uses it.
  */
 @NullMarked
 package io.pekkoraft.internal.ops.metrics;

@@ -35,19 +35,25 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Previews and applies a {@link CleanupScope}, page by page. It keeps nothing between two calls, so
- * any node can serve the next page. The methods block.
+ * Previews and applies a cleanup, which is an operator's deletion of the events, snapshots or whole
+ * entities that a {@link CleanupScope} selects. The work is done page by page. No state is kept
+ * between two calls, so any node can serve the next page. The methods block.
  *
- * <p>The application keeps running while an operator reads a preview. So the preview gives each
- * entity a <em>version</em>, and applying checks everything again. Example: the preview plans to
- * delete a cart that has been idle for a year, and its customer then adds an item. The version has
- * changed, so the cart is reported as skipped, and stays.
+ * <p>The application keeps running while the operator reads the preview, so the preview can become
+ * outdated. The preview therefore reports a <em>version</em> for each entity, which changes when
+ * the entity is written, and {@link #apply(Map)} checks everything again. For example, a preview
+ * plans to delete a shopping cart that has been idle for a year, and the customer then adds an
+ * item. The cart's version has changed, so the cart is kept and reported as skipped.
  */
 public final class CleanupRun {
-  /** The maximum number of ids in one call. */
+  /** The maximum number of persistence ids that one call previews or changes. */
   private static final int PAGE_SIZE = 500;
 
-  /** Even with escapes, the ids and versions of a page fit into an HTTP request. */
+  /**
+   * The number of characters of ids and versions after which {@link #applyAll} starts a new page.
+   * The value is small enough that a page fits into the body of an HTTP request, even if JSON has
+   * to escape the characters.
+   */
   private static final int PAGE_CHARS = 5000;
 
   private final CleanupScope cleanup;
@@ -57,13 +63,19 @@ public final class CleanupRun {
   private final ClusterClock clock;
 
   /**
-   * @param next the argument for the next page; empty after the last
+   * One page of a preview.
+   *
+   * @param next the argument of {@link #preview} for the next page, or empty if this is the last
+   *     page
    */
   public record Page(RepairReport report, Optional<String> next) {}
 
   /**
-   * @param requireUnused gets a timeout, and throws an {@link IllegalStateException} if the
-   *     application may use any of the entities
+   * Creates a run for the given cleanup.
+   *
+   * @param requireUnused a check that is called with the selected entities and a timeout before
+   *     entities are deleted by prefix. It must throw an {@link IllegalStateException} if the
+   *     application may be using any of the entities
    */
   public CleanupRun(
       ActorSystem<?> system,
@@ -81,7 +93,7 @@ public final class CleanupRun {
     }
   }
 
-  /** Reads all pages of a preview. */
+  /** Fetches all pages of a preview, and combines them into one report. */
   public static RepairReport previewAll(Function<Optional<String>, Page> preview) {
     var reports = new ArrayList<RepairReport>();
     var after = Optional.<String>empty();
@@ -93,7 +105,10 @@ public final class CleanupRun {
     return RepairReport.of(reports);
   }
 
-  /** Applies the planned changes of a preview. The result also has the refused ones. */
+  /**
+   * Applies the planned changes of a preview, page by page. The returned report also includes the
+   * changes that the preview had rejected.
+   */
   public static RepairReport applyAll(
       RepairReport preview, Function<Map<String, String>, RepairReport> apply) {
     var reports =
@@ -128,8 +143,12 @@ public final class CleanupRun {
   }
 
   /**
-   * @param versions from the preview, by persistence id
-   * @throws OutcomeUnknown if some or all of the changes may have been made
+   * Applies the cleanup to the given entities. An entity whose version has changed since the
+   * preview is skipped.
+   *
+   * @param versions the version that the preview reported for each entity, by persistence id
+   * @throws OutcomeUnknown if the call has failed, but some or all of the changes may have been
+   *     made
    */
   public RepairReport apply(Map<String, String> versions) {
     var consequences = new RepairImpact(system, store);
@@ -146,8 +165,10 @@ public final class CleanupRun {
     try {
       return consequences.report(store.await(CompletionStages.all(results)));
     } catch (RaftException failure) {
-      // A rejection says that the call had no effect, so ctl would send the page to another node.
-      // That node would report the entities that this call has changed as skipped.
+      // If the call consists of several writes, report an unknown outcome, because some writes may
+      // have succeeded. The original failure may state that the call had no effect, so the
+      // command-line tool would retry the page on another node. That node would then report the
+      // entities that this call has changed as skipped.
       var hasSeveralWrites = results.size() > 1 || has(RepairOption.RESET_NUMBERS);
       if (hasSeveralWrites) {
         throw new OutcomeUnknown(
@@ -172,7 +193,11 @@ public final class CleanupRun {
         isDone -> RepairImpact.ended(change, isDone ? Status.DONE : Status.SKIPPED));
   }
 
-  /** The request names the snapshot that recoveries will need, which must still be there. */
+  /**
+   * Creates the request that deletes the selected events of an entity. The request names the
+   * entity's newest snapshot, which the entity will need in order to recover, and fails if that
+   * snapshot no longer exists.
+   */
   private Prune ofEvents(EntityInventory entity) {
     return new Prune(
         entity.id(),
@@ -183,8 +208,11 @@ public final class CleanupRun {
   }
 
   /**
-   * The writer deletes many snapshots in several batches, and a later batch can have a conflict. So
-   * a conflict proves that nothing was deleted only if the snapshots are still there.
+   * Deletes the selected snapshots of an entity, and returns false if a concurrent change has
+   * prevented the deletion. The store deletes many snapshots in several batches, and a later batch
+   * can fail with a conflict after earlier batches have succeeded. After a conflict, this method
+   * therefore checks that all snapshots still exist, and fails with {@link OutcomeUnknown}
+   * otherwise.
    */
   private CompletionStage<Boolean> deleteSnapshots(EntityInventory entity, Change change) {
     var planned = entity.snapshotsIn(cleanup.from(), lastSnapshot());
@@ -246,7 +274,11 @@ public final class CleanupRun {
             });
   }
 
-  /** The conflict of a reset would otherwise read as if the entity had been left alone. */
+  /**
+   * Converts a conflict during the reset of a deleted entity's sequence numbers into an exception
+   * that explains the situation. The original conflict would suggest that the entity was left
+   * unchanged, although it has been deleted.
+   */
   private static Throwable explainReset(String id, Throwable failure) {
     return ExceptionCauses.unwrapped(failure) instanceof SequenceConflict conflict
         ? new IllegalStateException(
@@ -255,7 +287,11 @@ public final class CleanupRun {
         : failure;
   }
 
-  /** A reset also concerns the tombstones of earlier deletions. */
+  /**
+   * Returns true if the store holds anything for this id that the cleanup can delete. With the
+   * option {@code RESET_NUMBERS}, this includes the sequence number or revision that remains from
+   * an earlier deletion of the entity.
+   */
   private boolean isStored(IdSummary id) {
     return id.exists()
         || has(RepairOption.RESET_NUMBERS) && id.highestSequenceNr() + id.revision() > 0;
@@ -277,14 +313,22 @@ public final class CleanupRun {
     return cleanup.byPrefix() && cleanup.data() == Data.ENTITIES && !has(RepairOption.ONLY_EMPTY);
   }
 
-  /** After a jump of the clock, the earlier of cluster time and baseline time counts. */
+  /**
+   * Returns true if the entity has data that was written less than {@code age} ago. The current
+   * time is taken as the earlier of the cluster time and the baseline time (see {@link
+   * ClusterClock}), so that a recent forward jump of the clocks does not make entities look older
+   * than they are.
+   */
   public static boolean isYoungerThan(Duration age, EntityInventory entity, ClusterClock clock) {
     var now = clock.now();
     var millis = Math.min(now.micros(), now.baselineMicros()) / 1000 - entity.writtenAt();
     return entity.hasData() && Duration.ofMillis(millis).compareTo(age) < 0;
   }
 
-  /** Empty if the id is not selected, or has nothing to delete. */
+  /**
+   * Returns the change that the cleanup would make to an entity, or empty if the cleanup does not
+   * select the entity or the entity has nothing to delete.
+   */
   private Optional<Change> plan(EntityInventory entity, RepairImpact consequences) {
     if (!isStored(entity.summary())
         || has(RepairOption.ONLY_EMPTY) && entity.hasData()
@@ -340,7 +384,11 @@ public final class CleanupRun {
             + snapshots.get(0);
   }
 
-  /** A risk refuses the change unless it is forced. A note only informs the operator. */
+  /**
+   * Returns the risks of applying the cleanup to an entity, and adds notes about its other effects
+   * to {@code consequences}. A change that has a risk is rejected unless the operator forces it,
+   * whereas a note only informs the operator.
+   */
   private List<String> risks(EntityInventory entity, RepairImpact consequences) {
     var risks = new ArrayList<String>();
     switch (cleanup.data()) {

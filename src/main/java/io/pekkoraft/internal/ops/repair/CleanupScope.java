@@ -6,9 +6,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Describes a deletion for {@link CleanupRun}: which data, and of which persistence ids. It is
- * immutable. Its methods throw an {@link IllegalArgumentException} if the description makes no
- * sense.
+ * Describes what a {@link CleanupRun} deletes: which kind of data, and for which persistence ids. A
+ * scope is immutable. Its methods throw an {@link IllegalArgumentException} if the resulting scope
+ * would be invalid.
+ *
+ * <p>This example selects the shopping carts that have not been written for 90 days, even though
+ * the application is still using the entity type:
  *
  * <pre>{@code
  * CleanupScope.ofPrefix(CleanupScope.Data.ENTITIES, "Cart|")
@@ -16,10 +19,12 @@ import java.util.Set;
  *     .with(RepairOption.IN_USE);
  * }</pre>
  *
- * @param id a persistence id, or with {@code byPrefix} the beginning of many
- * @param from the lowest sequence number; only for snapshots
- * @param to the highest sequence number; only for events and snapshots
- * @param minAge see {@link #olderThan}
+ * @param id a persistence id or, if {@code byPrefix} is true, a prefix of persistence ids
+ * @param from the lowest sequence number to delete. It must be 0 unless snapshots are deleted
+ * @param to the highest sequence number to delete, or empty for the default. It must be empty if
+ *     whole entities are deleted
+ * @param minAge the minimum age of the selected entities' data (see {@link #olderThan}), or empty
+ *     for any age
  */
 public record CleanupScope(
     Data data,
@@ -29,16 +34,19 @@ public record CleanupScope(
     Optional<Long> to,
     Optional<Duration> minAge,
     Set<RepairOption> options) {
-  /** What is deleted. */
+  /** The kind of data that a cleanup deletes. */
   public enum Data {
     /**
-     * Events, snapshots and durable state. The id is no longer listed, and the next write of a
-     * running actor fails.
+     * Deletes whole entities, with their events, snapshots and durable state. The persistence id is
+     * no longer listed afterwards. If the entity's actor is running, its next write fails.
      */
     ENTITIES,
-    /** By default, the events that the newest snapshot includes. */
+    /**
+     * Deletes events. By default, these are the events up to the sequence number of the entity's
+     * newest snapshot.
+     */
     EVENTS,
-    /** By default, all snapshots. */
+    /** Deletes snapshots. By default, all snapshots of the entity are deleted. */
     SNAPSHOTS
   }
 
@@ -52,34 +60,38 @@ public record CleanupScope(
     options = Set.copyOf(options);
   }
 
-  /** Deletes data of one persistence id. */
+  /** Returns a scope that selects the data of one persistence id. */
   public static CleanupScope ofId(Data data, String persistenceId) {
     return new CleanupScope(
         data, persistenceId, false, 0, Optional.empty(), Optional.empty(), Set.of());
   }
 
-  /** Deletes data of all persistence ids that begin with a prefix, such as {@code "Cart|"}. */
+  /**
+   * Returns a scope that selects the data of all persistence ids that start with a prefix, such as
+   * {@code "Cart|"}.
+   */
   public static CleanupScope ofPrefix(Data data, String prefix) {
     return new CleanupScope(data, prefix, true, 0, Optional.empty(), Optional.empty(), Set.of());
   }
 
   /**
-   * Deletes only these sequence numbers. Both bounds are inclusive. For events, {@code min} must be
-   * 0.
+   * Returns a copy that selects only the sequence numbers from {@code min} to {@code max}, both
+   * inclusive. For events, {@code min} must be 0.
    */
   public CleanupScope between(long min, long max) {
     return new CleanupScope(data, id, byPrefix, min, Optional.of(max), minAge, options);
   }
 
   /**
-   * Selects only the ids whose last event, snapshots and durable state all have this age, by their
-   * timestamps. An id that has none of them counts as old.
+   * Returns a copy that selects only entities whose last event, snapshots and durable state are all
+   * at least {@code age} old, according to their timestamps. An entity that has no events,
+   * snapshots or state counts as old enough.
    */
   public CleanupScope olderThan(Duration age) {
     return new CleanupScope(data, id, byPrefix, from, to, Optional.of(age), options);
   }
 
-  /** Adds an option. */
+  /** Returns a copy with an additional option. */
   public CleanupScope with(RepairOption option) {
     var more = EnumSet.of(option);
     more.addAll(options);

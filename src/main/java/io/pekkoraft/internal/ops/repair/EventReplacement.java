@@ -18,12 +18,16 @@ import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The replacement of one event's payload.
+ * Replaces the payload of one stored event at an operator's request, for example to correct an
+ * event that cannot be deserialized. The replacement is first checked for risks, and is rejected if
+ * it has any, unless the operator forces it. By default, the snapshots that include the old event
+ * are deleted, so that the entity recovers from the new payload.
  *
- * @param id the local persistence id
- * @param offset of the event. Another namespace may have the same id, number and bytes
- * @param expectedSha256 of the old payload
- * @param edit gives the new payload for the stored one
+ * @param id the persistence id, without its namespace
+ * @param offset the offset of the event. It guards against changing the wrong namespace, which may
+ *     have an event with the same id, sequence number and payload
+ * @param expectedSha256 the SHA-256 digest that the old payload must have
+ * @param edit computes the new payload from the stored payload
  */
 public record EventReplacement(
     String id,
@@ -36,10 +40,13 @@ public record EventReplacement(
       "A running actor keeps its old state, and its snapshots are refused. Restart it.";
 
   /**
-   * Checks the replacement, and makes it unless it is refused or a preview. It blocks.
+   * Checks the replacement, and performs it unless it is rejected as too risky or {@code isPreview}
+   * is true. This method blocks.
    *
-   * @return has no change if the event has the new payload already
-   * @throws IllegalStateException if the event has neither payload, or does not exist
+   * @return a report of the change, with its risks and notes. The report contains no change if the
+   *     event already has the new payload
+   * @throws IllegalStateException if the event does not exist, or has neither the expected old
+   *     payload nor the new payload
    */
   public RepairReport run(ActorSystem<?> system, EntityChanges store, boolean isPreview) {
     var entity = store.await(store.inspect(id));

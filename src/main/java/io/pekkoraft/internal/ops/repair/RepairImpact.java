@@ -27,16 +27,27 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Finds out what changes mean for recoveries and projections. The checks return the risks, and
- * collect notes on what stays. It knows the projections as they were at its creation. The methods
- * block. Not thread-safe.
+ * Determines how a repair, that is, an operator's deletion of data or replacement of an event,
+ * would affect the recovery of an entity and the projections that read its events. {@link
+ * CleanupRun} and {@link EventReplacement} use this class to build their {@link RepairReport}.
  *
- * <p>The store itself would accept a harmful deletion, and the harm would show only at the entity's
- * next recovery, perhaps weeks later. Example: an entity has a snapshot at 100, and its events up
- * to 100 are deleted. Deleting that snapshot is a risk, because nothing else holds its state.
+ * <p>The event store itself would accept a harmful deletion, and the harm would show only at the
+ * entity's next recovery, perhaps weeks later. For example, suppose that an entity has a snapshot
+ * at sequence number 100, and that its events up to 100 have been deleted. Deleting that snapshot
+ * is harmful, because nothing else holds the entity's state.
+ *
+ * <p>The checks return <em>risks</em>: sentences that describe such harm, and that cause the change
+ * to be rejected unless the operator forces it. The class also collects <em>notes</em>, which only
+ * inform the operator, for example about where the old data remains.
+ *
+ * <p>The list of projections is read once, in the constructor. The constructor and the checks
+ * block. This class is not thread-safe.
  */
 final class RepairImpact {
-  /** Whether the application's default snapshot store is a plugin that a repair can't reach. */
+  /**
+   * True if the application's default snapshot store is a plugin from another library, whose
+   * snapshots a repair cannot inspect or delete.
+   */
   final boolean hasOtherSnapshotStore;
 
   private final EntityChanges store;
@@ -77,14 +88,18 @@ final class RepairImpact {
         planned.id(), planned.version(), status, planned.description(), planned.risks());
   }
 
-  /** Only the loss of the newest snapshot changes a recovery. */
+  /**
+   * Returns the risks of deleting the entity's snapshots with sequence numbers from {@code from} to
+   * {@code to}, inclusive. There is no risk unless the range includes the newest snapshot, because
+   * a recovery loads only that snapshot.
+   */
   List<String> ofDeletingSnapshots(EntityInventory entity, long from, long to) {
     var newest = entity.newestSnapshot(Long.MAX_VALUE).filter(it -> from <= it && it <= to);
     if (newest.isEmpty()) {
       return List.of();
     }
-    // A snapshot before the first event has a state that the application has brought from
-    // elsewhere.
+    // Look for a snapshot that was saved before the entity's first event. The application has
+    // brought the state in such a snapshot from elsewhere, so no replay can reconstruct it.
     var withoutEvents =
         entity.snapshotsIn(from, to).stream()
             .filter(it -> it > entity.highest() || it == entity.erasedAt())
@@ -96,7 +111,8 @@ final class RepairImpact {
               + ".");
     }
     var kept = entity.newestSnapshot(from - 1);
-    // The scan begins at the first event, so that it also sees a gap directly after the snapshot.
+    // Scan from the first event rather than from the remaining snapshot, so that an event that is
+    // missing directly after that snapshot is detected too.
     var gap =
         store
             .await(store.ask(new Inspect(entity.id(), new SequenceRange(1, newest.get()))))
@@ -108,7 +124,15 @@ final class RepairImpact {
     return ofRecovering(entity, kept, entity.firstEvent());
   }
 
-  /** For an entity that would be left with a snapshot, and with the events from a number on. */
+  /**
+   * Returns the risks for the recovery of an entity that would be left with the given snapshot and
+   * events. The recovery is at risk if events are missing between the snapshot and {@code
+   * firstEvent}, or if the snapshot cannot be deserialized.
+   *
+   * @param snapshot the sequence number of the newest snapshot that would remain, or empty if no
+   *     snapshot would remain
+   * @param firstEvent the sequence number of the first event that would remain
+   */
   List<String> ofRecovering(EntityInventory entity, Optional<Long> snapshot, long firstEvent) {
     var needed = snapshot.orElse(entity.erasedAt()) + 1;
     if (needed < firstEvent) {
@@ -135,8 +159,12 @@ final class RepairImpact {
   }
 
   /**
-   * Notes the projections that read these events, or the state. It is no risk if they are behind,
-   * because deleted events wait for them.
+   * Adds a note for each projection that may read the given events, because the projection may keep
+   * results that it has computed from the old data. A projection that has not processed the events
+   * yet is not a risk, because the store retains deleted events for such a projection.
+   *
+   * @param withState true to also add a note for the projections that read the entity's durable
+   *     state
    */
   void noteProjections(EntityInventory entity, SequenceRange events, boolean withState) {
     if (projections.isEmpty() || !entity.hasData()) {

@@ -3,42 +3,56 @@ package io.pekkoraft.internal.ops.repair;
 import java.util.List;
 
 /**
- * What a {@link CleanupScope} or the replacement of an event would change, or has changed.
+ * The result of a repair, which is either a deletion described by a {@link CleanupScope} or the
+ * replacement of an event. The report of a preview lists what the repair would change. Otherwise
+ * the report lists what the repair has changed.
  *
- * @param changes one for each persistence id that has anything to change
- * @param notes sentences that say what actors, snapshots and projections still hold afterwards
+ * @param changes one entry for each persistence id that has anything to change
+ * @param notes information for the operator, such as which old data running actors, snapshots and
+ *     projections still hold after the repair
  */
 public record RepairReport(List<Change> changes, List<String> notes) {
-  /** What has become of a change. */
+  /** The status of a {@link Change}. */
   public enum Status {
-    /** In a preview: it would be made. */
+    /** The change is part of a preview, and would be made if the repair were applied. */
     PLANNED,
-    /** It has risks, and is not {@linkplain RepairOption#FORCE forced}. */
+    /**
+     * The change is rejected, because it has risks and is not {@linkplain RepairOption#FORCE
+     * forced}.
+     */
     REFUSED,
-    /** The id was written since the preview. */
+    /**
+     * The change was not made, because the data of the persistence id has changed since the
+     * preview.
+     */
     SKIPPED,
-    /** It is committed. */
+    /** The change has been committed. */
     DONE
   }
 
   /**
-   * The change of one persistence id.
+   * The change that a repair makes to the data of one persistence id.
    *
-   * @param version stands for what the id had stored. Its form may change
-   * @param description for a person, such as {@code delete events 1 to 100}
-   * @param risks sentences that say how the change would harm a recovery or a projection
+   * @param version an opaque token that identifies the data that was stored for the persistence id
+   *     when the change was planned. It is used to detect writes between the preview and the
+   *     repair. Its format may change
+   * @param description a human-readable description, such as {@code delete events 1 to 100}
+   * @param risks sentences that describe how the change would harm a recovery or a projection
    */
   public record Change(
       String id, String version, Status status, String description, List<String> risks) {}
 
-  /** Joins the reports of several pages. */
+  /**
+   * Combines the reports for several pages of persistence ids into one report, and removes
+   * duplicate notes.
+   */
   public static RepairReport of(List<RepairReport> pages) {
     return new RepairReport(
         pages.stream().flatMap(it -> it.changes.stream()).toList(),
         pages.stream().flatMap(it -> it.notes.stream()).distinct().toList());
   }
 
-  /** The changes that have a status. */
+  /** Returns the changes that have the given status. */
   public List<Change> with(Status status) {
     return changes.stream().filter(it -> it.status == status).toList();
   }

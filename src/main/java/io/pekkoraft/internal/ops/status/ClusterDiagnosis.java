@@ -23,8 +23,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Derives the problems of a cluster from its nodes, its groups and the problems of their peers.
- * Causes come before their effects, and a fault of a node is reported once, not by each group.
+ * Derives the list of problems in the cluster status from the state of the nodes, the state of the
+ * Raft groups, and the problems that individual peers (group members) report. {@link
+ * StatusCollector} calls this class after it has collected the responses.
+ *
+ * <p>One fault usually has many symptoms. For example, if a node is down, the leader of every group
+ * with a replica on that node reports a silent follower. This class reports such a fault once, for
+ * the node, and omits the reports of the individual groups. It lists causes before their effects.
  */
 public final class ClusterDiagnosis {
   public static final String LAST_RESORT =
@@ -33,7 +38,10 @@ public final class ClusterDiagnosis {
   private static final String ADD_NODES =
       "Too few nodes are left. Add nodes with empty data directories.";
 
-  /** What a full disk does to a peer. */
+  /**
+   * The kinds of peer problem that a full disk causes. They are not listed separately for a node
+   * whose disk is reported as full.
+   */
   private static final Set<Kind> EFFECTS_OF_FULL_DISK =
       EnumSet.of(
           Kind.DISK_FULL,
@@ -54,7 +62,8 @@ public final class ClusterDiagnosis {
     this.groups = groups;
     this.ofPeers = ofPeers;
     this.down = nodes(Node::down);
-    // The answers of the peers are some seconds newer than the figures of the disks.
+    // Also include the nodes whose peers report a full disk, because the responses of the peers are
+    // a few seconds more recent than the cached disk usage.
     this.full =
         Stream.concat(
                 nodes(node -> node.disk().filter(Disk::full).isPresent()).stream(),
@@ -67,8 +76,13 @@ public final class ClusterDiagnosis {
   }
 
   /**
-   * @param differing the groups in which a scrub has found different replicas, and no majority
-   * @param hasJustStarted whether the other nodes have had too little time to answer this one
+   * Returns the problems of the cluster, with causes before their effects.
+   *
+   * @param differing the groups in which a scrub (the background verification of stored data) has
+   *     found that the replicas differ and that no majority of them agrees
+   * @param ofPeers the problems that the peers have reported
+   * @param hasJustStarted true if this node started so recently that the other nodes may not have
+   *     had time to respond. Nodes that have not responded are then not reported as down
    */
   static List<Problem> of(
       List<Node> nodes,
@@ -131,8 +145,12 @@ public final class ClusterDiagnosis {
   }
 
   /**
-   * Moves spread whole replicas, so they can't relieve a disk that has only one. The warning comes
-   * at half of the space, because a remedy takes days, and a refill needs room for a second copy.
+   * Warns about nodes whose disk is filling up with a single replica of an event group (a group
+   * that stores a share of the entities). Adding nodes cannot relieve such a disk, because only
+   * whole replicas are moved between nodes.
+   *
+   * <p>The warning is raised as soon as the data exceeds the free space, because a remedy takes
+   * days, and because re-creating a replica from another node needs room for a second copy.
    */
   private void checkGrowth() {
     var crowded =
@@ -164,7 +182,11 @@ public final class ClusterDiagnosis {
         .count();
   }
 
-  /** A node drops these writes when they take half of its spare space, so this warns earlier. */
+  /**
+   * Warns if a node retains a large amount of committed writes for a replica copy, a backup or the
+   * archive. The node discards such writes when they occupy half of its spare disk space, so this
+   * warning uses a lower threshold.
+   */
   private void checkRetention(String node, Disk disk) {
     var mib = disk.retainedBytes() >> 20;
     if (mib >= 64 && disk.retainedBytes() > disk.freeBytes() / 10) {
@@ -197,7 +219,11 @@ public final class ClusterDiagnosis {
     }
   }
 
-  /** It concerns all replicas alike, because the node that has found it may have the sound one. */
+  /**
+   * Reports that the replicas of a group differ and that no majority of them agrees. The problem
+   * names the nodes of all replicas, because the node that detected the difference may be the node
+   * with the correct data.
+   */
   private void reportDifference(Group group) {
     var holders = group.replicas().stream().map(Replica::node).toList();
     var absent = holders.stream().filter(down::contains).toList();
@@ -225,7 +251,10 @@ public final class ClusterDiagnosis {
         .ifPresent(problems::add);
   }
 
-  /** Whether the replicas have no place to go, even when the nodes that are down return. */
+  /**
+   * Returns true if some group whose replicas the library places needs more replicas than there are
+   * nodes, even after the nodes that are down have returned.
+   */
   private boolean hasTooFewNodes() {
     var expected = nodes(node -> node.isUp() || node.down()).size();
     return groups.stream().anyMatch(group -> group.placed() && group.wantedReplicas() > expected);
@@ -251,7 +280,10 @@ public final class ClusterDiagnosis {
         || full.containsAll(problem.nodes()) && EFFECTS_OF_FULL_DISK.contains(problem.kind());
   }
 
-  /** The warning about the nodes whose ports are open to any process. */
+  /**
+   * Returns a warning about the given nodes, whose Pekko Raft port accepts connections without
+   * mutual TLS. The stream is empty if the list of nodes is empty.
+   */
   static Stream<Problem> ofOpenPorts(List<String> nodes) {
     var text =
         "No mutual TLS on "
@@ -262,7 +294,10 @@ public final class ClusterDiagnosis {
   }
 
   /**
-   * @param reasons why nodes are closed for writes, by their names
+   * Returns a single problem that lists the nodes that are closed for writes, with the reason of
+   * the first node as its advice. The stream is empty if no node is closed.
+   *
+   * @param reasons the reason why each node is closed, by node name
    */
   static Stream<Problem> ofClosedNodes(SortedMap<String, String> reasons) {
     var nodes = List.copyOf(reasons.keySet());
@@ -301,7 +336,10 @@ public final class ClusterDiagnosis {
         .map(subject -> Problem.of(kind, subject + state + ".").withGroups(some));
   }
 
-  /** As in {@code 2 of 3 nodes are}; empty for none. */
+  /**
+   * Returns the start of a sentence, such as {@code 2 of 3 nodes are}, or empty if {@code some} is
+   * empty.
+   */
   private static Optional<String> share(List<String> some, int all, String noun) {
     var verb = some.size() == 1 ? " is " : " are ";
     return Optional.of(some.size() + " of " + all + " " + noun + (all == 1 ? "" : "s") + verb)

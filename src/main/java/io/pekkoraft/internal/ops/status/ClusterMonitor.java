@@ -35,7 +35,11 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Collects the {@link ClusterStatus}, on any node. Thread-safe. */
+/**
+ * The extension that collects the {@link ClusterStatus} for the web console, the {@code ctl}
+ * command and the metrics. It can be used on any node. It also responds to the requests with which
+ * other nodes ask for the disk usage and traffic of this node. This class is thread-safe.
+ */
 public final class ClusterMonitor implements Extension {
   private static final ExtensionKey<ClusterMonitor> ID = new ExtensionKey<>(ClusterMonitor::new);
   private static final Duration MAX_STATUS_AGE = Duration.ofSeconds(1);
@@ -48,10 +52,16 @@ public final class ClusterMonitor implements Extension {
   private volatile Optional<Placed> placed = Optional.empty();
 
   /**
-   * The groups whose members the placement chooses.
+   * The sources of status information about the <em>placed</em> groups, which are the Raft groups
+   * whose replicas the library assigns to nodes. These are the event groups (which store the
+   * entities), the machine groups (which run an application's state machine) and the placement
+   * group (which records the assignment).
    *
-   * @param placement empty without a cluster, and while this node knows no placement
-   * @param store empty in a cluster without the journal
+   * @param replicas supplies the number of replicas that each placed group should have
+   * @param roster supplies the known nodes, by name
+   * @param placement supplies the status of the placement. The result is empty without a cluster,
+   *     and while this node does not know the placement yet
+   * @param store empty in a cluster that does not run the event store
    */
   @InternalApi
   public record Placed(
@@ -61,7 +71,7 @@ public final class ClusterMonitor implements Extension {
       Supplier<Optional<CompletionStage<PlacementStatus>>> placement,
       Optional<Store> store) {}
 
-  /** The parts of the status that only the event store has. */
+  /** The sources of the status information that exists only if the cluster runs the event store. */
   @InternalApi
   public record Store(
       GroupLayout layout,
@@ -91,20 +101,23 @@ public final class ClusterMonitor implements Extension {
     serveOtherNodes();
   }
 
-  /** Returns the monitor of an actor system. It starts no groups. */
+  /** Returns the monitor of an actor system. Calling this method does not start any Raft groups. */
   public static ClusterMonitor get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
   /**
-   * Asks all peers and nodes. It needs no quorum. A peer or node that does not answer within 2 s
-   * counts as down. Calls within one second share their result.
+   * Returns the status of the cluster, which is collected by querying all peers and nodes. No
+   * quorum is needed. A peer or node that does not respond within 2 seconds is considered down.
+   * Calls within one second share the same result.
    */
   public CompletionStage<ClusterStatus> status() {
     return status.get();
   }
 
-  /** The names of the groups in the {@link #status}, without asking them. */
+  /**
+   * Returns the names of the groups that {@link #status} reports on, without querying the groups.
+   */
   public List<String> groupNames() {
     return groupNames(placedNow());
   }
@@ -114,8 +127,8 @@ public final class ClusterMonitor implements Extension {
   }
 
   /**
-   * The event groups, the placement group and the machine groups that serve; empty until they have
-   * started on this node.
+   * Returns the names of the event groups, the placement group and the machine groups that are in
+   * service (see {@link Placed}). The list is empty until these groups have started on this node.
    */
   public List<String> placedGroups() {
     return placedNow().names();
@@ -127,17 +140,21 @@ public final class ClusterMonitor implements Extension {
         placed.map(it -> it.machines().states()).orElse(Collections.emptySortedMap()));
   }
 
-  /** Empty unless this node runs the event store. */
+  /** Returns the monitor for projections, or empty if this node does not run the event store. */
   public Optional<ProjectionMonitor> projections() {
     return placed.flatMap(Placed::store).map(Store::projections);
   }
 
-  /** Whether the event store has started on this node. */
+  /** Returns true if the event store has started on this node. */
   public boolean hasEventStore() {
     return placed.flatMap(Placed::store).isPresent();
   }
 
-  /** Empty on a node that runs only plain groups, because it does not compare the clocks. */
+  /**
+   * Returns how the clock of this node compares with the clocks of the other nodes. The result is
+   * empty on a node that runs only plain groups (groups whose peers the application spawns itself),
+   * because such a node does not compare clocks.
+   */
   @InternalApi
   public Optional<ClockStatus> clock() {
     return placed.map(it -> ClockStatus.of(ClusterClock.get(system)));
@@ -150,8 +167,9 @@ public final class ClusterMonitor implements Extension {
   }
 
   /**
-   * Like {@link #status}, but with no answer from before this call. It decides whether a node may
-   * stop, which does not depend on projections, so it leaves their problems out.
+   * Like {@link #status}, but queries the peers again instead of returning a cached status. The
+   * result is used to decide whether a node may be stopped. That decision does not depend on
+   * projections, so their problems are omitted.
    */
   public CompletionStage<ClusterStatus> freshStatus() {
     return collect(CompletableFuture.completedStage(List.of()));
@@ -170,7 +188,10 @@ public final class ClusterMonitor implements Extension {
         .collect(groupNames(groups), ofProjections);
   }
 
-  /** The transport may start after this extension, so this method is called repeatedly. */
+  /**
+   * Registers the service through which other nodes request the {@link NodeUsage} of this node.
+   * This method is called repeatedly, because the transport may start after this extension.
+   */
   private void serveOtherNodes() {
     RaftNode.find(system)
         .ifPresent(

@@ -11,11 +11,17 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Measures the data directory of this node. */
+/**
+ * Measures the size of this node's data directory and the free space on its disk, for the cluster
+ * status.
+ */
 final class DiskUsage {
   private DiskUsage() {}
 
-  /** Empty if there is no data directory. Blocks. */
+  /**
+   * Returns the disk usage of this node, including any damage that has been found in the event
+   * store's files, or empty if the node has no data directory. This method blocks.
+   */
   static Optional<Disk> of(ActorSystem<?> system) {
     var directory = new File(DataDirectory.of(system));
     if (!directory.isDirectory()) {

@@ -24,7 +24,12 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Derives the state of a group from the explanations of its peers. */
+/**
+ * Derives the state of one Raft group (healthy, under-replicated or unavailable) for the cluster
+ * status. The input is one {@link Explanation} for each peer that {@link StatusCollector} has
+ * queried. An explanation contains the Raft status of the peer, if the peer responded, and the
+ * problems that were found.
+ */
 final class GroupRules {
   private final String name;
   private final Map<PeerId, Explanation> peers = new LinkedHashMap<>();
@@ -33,8 +38,14 @@ final class GroupRules {
   private final Function<PeerId, String> nodeOf;
 
   /**
-   * @param id of the group on this node, if it has a peer there
-   * @param asked these peers count as the voters if no member answers
+   * Creates the rules for one group from the responses of its peers.
+   *
+   * @param id the id that the group has on this node, or {@code GroupId.NONE} if that id is not
+   *     known, for example because the group has no peer here. A peer that reports a different id
+   *     belongs to another group with the same name
+   * @param asked the explanations for all peers that were queried. If no member of the group has
+   *     responded, these peers are assumed to be the voters
+   * @param nodeOf returns the name of the node on which a peer runs
    */
   GroupRules(String name, GroupId id, List<Explanation> asked, Function<PeerId, String> nodeOf) {
     this.name = name;
@@ -49,7 +60,11 @@ final class GroupRules {
     return !id.equals(GroupId.NONE) && !its.equals(GroupId.NONE) && !its.equals(id);
   }
 
-  /** Its role, term and members say nothing about this group. */
+  /**
+   * Returns the explanation to use for a peer that belongs to another group with the same name. The
+   * Raft status of the peer is discarded, because its role, term and configuration do not apply to
+   * this group.
+   */
   private Explanation ofOtherGroup(Explanation peer) {
     var problems =
         new ArrayList<>(
@@ -61,7 +76,10 @@ final class GroupRules {
   }
 
   /**
-   * @param placedReplicas the number of replicas that the placement keeps; empty for other groups
+   * Returns the state of the group and of its replicas.
+   *
+   * @param placedReplicas the number of replicas that the library maintains for the group, or empty
+   *     if the library does not place this group on nodes
    */
   Group group(OptionalInt placedReplicas) {
     var configuration =
@@ -73,7 +91,8 @@ final class GroupRules {
                         .max(Comparator.comparing(status -> status.configuration().version())))
             .map(status -> status.configuration().configuration());
     var voters = configuration.<Set<PeerId>>map(Configuration::voters).orElse(peers.keySet());
-    // A leader that has lost its quorum steps down only after an election timeout.
+    // Count the leader as serving only if a quorum has responded, because a leader that has lost
+    // its quorum steps down only after an election timeout.
     var serving =
         leader
             .filter(it -> configuration.orElseThrow().isQuorum(answers.keySet()))
@@ -100,12 +119,16 @@ final class GroupRules {
         serving.map(peers::get).filter(Explanation::isProgressing).isPresent());
   }
 
-  /** The problems of all peers, with their nodes. */
+  /** Returns the problems of all peers, each labeled with the node of the affected peer. */
   Stream<Problem> problems() {
     return reported().map(this::withNode);
   }
 
-  /** A deposed leader knows nothing of followers. */
+  /**
+   * Returns the problems that each peer reports about itself, and the problems that the current
+   * leader reports about its followers. Reports of a deposed leader about followers are ignored,
+   * because they are out of date.
+   */
   private Stream<Problem> reported() {
     return peers.values().stream()
         .flatMap(
@@ -125,7 +148,10 @@ final class GroupRules {
     return problem.peer().equals(Optional.of(peer));
   }
 
-  /** A full disk takes precedence, because it decides whether the group refuses writes. */
+  /**
+   * Returns the problem that makes a voter unhealthy, or empty if the voter is healthy. A full disk
+   * takes precedence over other problems, because it determines whether the group rejects writes.
+   */
   private Optional<Problem> whyUnhealthy(PeerId voter) {
     if (!peers.containsKey(voter)) {
       var unknown = Problem.of(Kind.NO_ANSWER, "does not answer (its address is unknown)");
@@ -137,11 +163,14 @@ final class GroupRules {
         .map(this::withNode);
   }
 
-  /** Whether a replica with this problem is no current copy of the group's data. */
+  /**
+   * Returns true if a replica with this problem does not count as an up-to-date copy of the group's
+   * data.
+   */
   private boolean makesUnhealthy(Problem problem) {
     return switch (problem.kind()) {
       case DISK_FULL, FOLLOWER_NEEDS_SNAPSHOT -> true;
-      case NO_LEADER -> leader.isPresent(); // An election makes no copy worse.
+      case NO_LEADER -> leader.isPresent(); // An election does not affect the data.
       default -> problem.fails(Check.READY);
     };
   }

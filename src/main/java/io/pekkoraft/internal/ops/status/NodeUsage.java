@@ -7,9 +7,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What only a node itself knows, and tells another node on request. Unlike a {@code NodeReport}, it
- * changes all the time, so it is not gossiped. Unknown fields are ignored, so that nodes of
- * different versions can read it.
+ * The part of the cluster status that only a node itself can measure, such as its disk usage,
+ * traffic and running queries. {@link StatusCollector} requests this record from each node. Unlike
+ * a {@code NodeReport}, it changes constantly, so it is not gossiped.
+ *
+ * <p>The record is sent as JSON. Unknown fields are ignored, so that nodes with different library
+ * versions can read it.
+ *
+ * @param openToAnyone true if the node's Pekko Raft port accepts connections without mutual TLS
+ * @param disputedGroups the groups in which the node's scrub (the background verification of stored
+ *     data) has found that the replicas differ and that no majority of them agrees
+ * @param lateScrub advice for the operator, present if the scrub does not complete within its
+ *     interval
+ * @param whyClosed the reason why the node is closed for writes, or empty if it is open
  */
 record NodeUsage(
     Optional<Disk> disk,

@@ -9,15 +9,22 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The groups whose members the placement chooses, at one moment.
+ * A snapshot of the Raft groups whose replicas the library assigns to nodes: the event groups
+ * (which store the entities), the machine groups (which run an application's state machine) and the
+ * placement group (which records the assignment). {@link ClusterMonitor} uses it to decide which
+ * groups to query.
  *
- * @param eventGroups the number of event groups, which is 0 without the journal; empty if this node
- *     runs no placement
+ * @param eventGroups the number of event groups, which is 0 without the event store. Empty if this
+ *     node does not take part in the placement of groups
+ * @param machines the state of each machine group, by group name
  */
 record PlacedGroups(
     Optional<Integer> eventGroups, SortedMap<String, PlacementTable.MachineState> machines) {
 
-  /** The event groups, the placement group, and the machine groups that serve. */
+  /**
+   * Returns the names of the event groups, the placement group, and the machine groups that are in
+   * service.
+   */
   List<String> names() {
     var serving =
         machines.keySet().stream()
@@ -35,9 +42,10 @@ record PlacedGroups(
   }
 
   /**
-   * The {@link #names}, and then the groups of the application.
+   * Returns the {@link #names}, followed by the names of the local groups whose peers the
+   * application has spawned itself.
    *
-   * @param local the groups with a peer on this node
+   * @param local the names of all groups that have a peer on this node
    */
   List<String> and(Collection<String> local) {
     var others = local.stream().filter(name -> !machines.containsKey(name));

@@ -10,15 +10,29 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The running queries of this node that read the same feed. */
+/**
+ * A summary, for the cluster status, of the persistence queries on this node that read the same
+ * feed. A feed is the ordered sequence of entries that a query reads, such as the events of one
+ * entity type. Feeds of single persistence ids or tags are summarized per kind of query.
+ *
+ * @param query a description of the feed
+ * @param readers the number of running queries that read the feed
+ * @param lagMillis the highest lag among these queries, in milliseconds
+ */
 record QueryUsage(String query, int readers, long lagMillis) {
-  /** An application may have a namespace for each tenant. */
+  /**
+   * The maximum number of feeds that a node reports. The limit is needed because an application may
+   * have a separate namespace, and therefore separate feeds, for each tenant.
+   */
   private static final int MAX_FEEDS = 100;
 
   private static final Set<Feed.Kind> UNNAMED =
       Set.of(Feed.Kind.EVENTS_BY_ID, Feed.Kind.EVENTS_BY_TAG, Feed.Kind.STATES_BY_TAG);
 
-  /** The feeds with the most lag. */
+  /**
+   * Returns the summaries for this node, in order of decreasing lag, limited to {@link #MAX_FEEDS}
+   * entries.
+   */
   static List<QueryUsage> of(ActorSystem<?> system) {
     var byName = new TreeMap<String, QueryUsage>();
     for (var reader : PluginServices.runningReaders(system)) {
@@ -33,7 +47,10 @@ record QueryUsage(String query, int readers, long lagMillis) {
         .toList();
   }
 
-  /** The status needs no token, so it names no persistence id and no tag: both may name users. */
+  /**
+   * Returns the description of a feed in the status. Persistence ids and tags are omitted, because
+   * they may identify users and the status can be read without the admin token.
+   */
   private static String nameOf(Feed feed) {
     var kind = feed.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
     if (UNNAMED.contains(feed.kind())) {

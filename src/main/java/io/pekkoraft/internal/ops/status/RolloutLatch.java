@@ -11,12 +11,20 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Keeps a node with a new data directory from being ready until another node may stop. A rollout
- * takes a ready node as the replacement of a stopped one, whose replicas may be gone.
+ * Keeps a node with a new data directory from reporting itself ready until it is safe to stop
+ * another node.
  *
- * <p>The latch never closes again, so a failure elsewhere takes no node from a load balancer. A
- * node that returns with its replicas needs no latch: it has undone its own stop once they have
- * caught up, and waiting for other nodes would block a cold start. Thread-safe.
+ * <p>A rolling update treats a ready node as the replacement of the node that it has just stopped,
+ * and then stops the next node. If the replacement has an empty disk, the replicas of the stopped
+ * node may be gone. A group with three replicas then has only two left, and stopping the next node
+ * could cost the group its quorum.
+ *
+ * <p>Once the latch has opened, it never closes again, so that a later failure on another node does
+ * not remove this node from a load balancer. A node that restarts with its replicas does not need
+ * the latch. Such a node has made up for its own stop as soon as its replicas have caught up, and
+ * waiting for other nodes would block a cold start of the cluster.
+ *
+ * <p>This class is thread-safe.
  */
 public final class RolloutLatch {
   private static final Duration INTERVAL = Duration.ofMillis(500);
@@ -24,15 +32,17 @@ public final class RolloutLatch {
   private final ActorSystem<?> system;
   private volatile Optional<String> reason = Optional.empty();
 
-  /** Creates an open latch. */
+  /** Creates an open latch, which does not delay readiness unless {@link #hold} is called. */
   public RolloutLatch(ActorSystem<?> system) {
     this.system = system;
   }
 
   /**
-   * Closes the latch. It opens without a health check, whose timeout is too short to ask all peers.
+   * Closes the latch. The latch then polls the cluster status in the background, and opens when it
+   * is safe to stop another node. The health check cannot do this polling itself, because its
+   * timeout is too short to query all peers.
    *
-   * @param placed completes when the node knows the groups
+   * @param placed completes when this node has learned which groups exist. Polling starts then
    */
   public void hold(CompletionStage<?> placed) {
     reason = Optional.of("The groups have not answered yet.");

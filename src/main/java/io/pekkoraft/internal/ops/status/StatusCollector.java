@@ -44,7 +44,15 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Asks the placement, all peers and all nodes once, and combines their answers. */
+/**
+ * Collects one {@link ClusterStatus}. It queries the peers of all Raft groups, all reachable nodes,
+ * and the placement (the component that assigns replicas to the data directories of nodes), and
+ * combines the responses. {@link ClusterMonitor} creates a new collector for each collection.
+ *
+ * <p>Requests to peers and nodes time out after 2 seconds, so a status is produced even if some
+ * nodes do not respond. {@link GroupRules} derives the state of each group, and {@link
+ * ClusterDiagnosis} derives the problems.
+ */
 final class StatusCollector {
   static final String SERVICE = "raft-usage/1";
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -61,7 +69,9 @@ final class StatusCollector {
   private final List<Asked> asked = new ArrayList<>();
   private final Map<Address, NodeUsage> usages = new ConcurrentHashMap<>();
 
-  /** The nodes by name. Filled after all answers have arrived. */
+  /**
+   * The location of each node, by node name. The map is filled after all responses have arrived.
+   */
   private final Map<String, Location> locations = new TreeMap<>();
 
   private final Map<Address, String> names = new HashMap<>();
@@ -70,7 +80,10 @@ final class StatusCollector {
       String group, List<PeerId> peers, CompletableFuture<List<Explanation>> answers) {}
 
   /**
+   * The network address and the data directory of a node.
+   *
    * @param address empty if no process of the node is known
+   * @param dataDir empty if the status of the placement lists no data directory for the node
    */
   private record Location(Optional<Address> address, Optional<DataDir> dataDir) {}
 
@@ -88,7 +101,13 @@ final class StatusCollector {
     this.self = transport.map(RaftNode::address).orElse(system.address());
   }
 
-  /** Call it once. */
+  /**
+   * Sends the requests and returns the combined status. Call this method only once for each
+   * collector.
+   *
+   * @param groups the names of the groups to query
+   * @param ofProjections the problems of projections, which are added to the status
+   */
   CompletionStage<ClusterStatus> collect(
       List<String> groups, CompletionStage<List<Problem>> ofProjections) {
     groups.forEach(this::askPeers);
@@ -141,7 +160,10 @@ final class StatusCollector {
                             reply -> usages.put(node, NodeUsage.decode(reply.getValue())))));
   }
 
-  /** Empty for a peer of another node whose address is unknown. */
+  /**
+   * Returns the address of the node on which a peer runs, or empty if the peer runs on another node
+   * whose address is unknown.
+   */
   private Optional<Address> addressOf(String group, PeerId peer) {
     return transport
         .filter(node -> !node.peersOf(group).isEmpty())
@@ -157,8 +179,8 @@ final class StatusCollector {
     var dataDirs = new HashMap<String, DataDir>();
     placement.ifPresent(
         known -> known.dataDirs().forEach(dataDir -> dataDirs.put(dataDir.peer(), dataDir)));
-    // A node that has lost its disk has two data directories. The one that it uses now describes
-    // it.
+    // A node that has lost its disk is listed with two data directories. Sort them so that the
+    // directory that the node uses now is recorded last, and therefore describes the node.
     dataDirs.values().stream()
         .sorted(Comparator.comparing(DataDir::state).reversed())
         .forEach(this::locate);
@@ -204,7 +226,12 @@ final class StatusCollector {
         problems);
   }
 
-  /** A replica that a move adds or removes is expected to lack data, or to be stopped. */
+  /**
+   * Returns true if the problem concerns a non-voting replica of a group in which a replica is
+   * being moved between nodes. Such problems are not reported, because a replica that is being
+   * added is expected to be missing data, and a replica that is being removed is expected to be
+   * stopped.
+   */
   private static boolean isInTransit(
       Problem problem, Group group, List<PlacementStatus.Move> moves) {
     var peer = problem.peer().orElseThrow().value();
@@ -266,7 +293,10 @@ final class StatusCollector {
     }
   }
 
-  /** Only a voter makes its node one that the cluster counts on. */
+  /**
+   * Adds the node of a voter to the status, unless the node is already listed. The nodes of
+   * non-voting peers are not added, because the cluster does not depend on them.
+   */
   private void locate(String group, Replica voter) {
     locations.putIfAbsent(
         voter.node(), new Location(addressOf(group, PeerId.of(voter.peer())), Optional.empty()));
@@ -290,7 +320,11 @@ final class StatusCollector {
         : OptionalInt.empty();
   }
 
-  /** Names a node without a data directory after its peer, unless it is the only node. */
+  /**
+   * Returns a name for the node of a peer that is not associated with a data directory. A node that
+   * has no name yet is named after the peer. If the group runs only on this node, the configured
+   * name of this node is used instead.
+   */
   private String nameOfNode(String group, PeerId peer) {
     var hasLocator = transport.filter(node -> !node.peersOf(group).isEmpty()).isPresent();
     return addressOf(group, peer)
@@ -311,12 +345,14 @@ final class StatusCollector {
   private Node node(
       String name, Location location, List<Group> groups, List<PlacementStatus.Move> moves) {
     var hasReplicas = !replicasOn(name, groups.stream()).isEmpty();
-    // As in the placement's status, which balances only the event groups.
+    // Exclude the placement group from the replica count, as the status of the placement does,
+    // because the placement balances only the event groups.
     var counted =
         replicasOn(name, groups.stream().filter(it -> !it.name().equals(PlacementTable.GROUP)));
     var isUp = location.address().filter(this::isReachable).isPresent();
     var info = Optional.ofNullable(roster.get(name)).map(NodeRoster.Entry::info);
-    // The placement learns a moment later than the transport that a node is down.
+    // Ignore the states UP and DRAINING if the node is unreachable, because the transport detects
+    // that a node is down slightly earlier than the placement does.
     var state =
         location
             .dataDir()
@@ -345,10 +381,11 @@ final class StatusCollector {
   }
 
   /**
-   * Whether the absence of a node is a problem. A node that has left the Pekko Cluster in order,
-   * such as a finished job, is missed only for its replicas.
+   * Returns true if the absence of a node is a problem. A node that has left the Pekko Cluster
+   * gracefully, such as a batch job that has finished, is a problem only if it is needed for
+   * replicas.
    *
-   * @param isNeeded whether it has a replica, or is getting one
+   * @param isNeeded true if the node has a replica, or if a replica is being moved to it
    */
   static boolean isMissed(boolean isNeeded, Optional<NodeInfo.Membership> membership) {
     return isNeeded || !membership.equals(Optional.of(NodeInfo.Membership.NONE));
@@ -372,7 +409,11 @@ final class StatusCollector {
         .toList();
   }
 
-  /** The cluster counts on such a node only while it is a member. */
+  /**
+   * Returns the state of a node that has neither a data directory nor replicas. The cluster depends
+   * on such a node only while it is a member of the Pekko Cluster. A node that is down is therefore
+   * {@code DOWN} while it is an unreachable member, and {@code LOST} otherwise.
+   */
   private static State stateWithoutReplicas(NodeInfo node) {
     if (node.downSince().isEmpty()) {
       return State.UP;

@@ -13,14 +13,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A node may stop if each of its groups has a quorum of healthy replicas on other nodes, and it has
- * no damage, with which it might not start again. While replicas differ, any of their nodes may
- * have that damage, or the only sound data.
+ * Decides from the cluster status whether a node can be stopped safely, for example during a
+ * rolling update. A node may be stopped if both of these conditions hold:
+ *
+ * <ul>
+ *   <li>Each Raft group with a replica on the node has a quorum of healthy replicas on other nodes.
+ *   <li>The node has no damaged data, which might prevent it from starting again. While the
+ *       replicas of a group differ and no majority of them agrees, this condition fails for all
+ *       their nodes, because each node may have either the damaged data or the only correct data.
+ * </ul>
  */
 public final class StopRules {
   private StopRules() {}
 
-  /** Why a node must not stop now, as sentences; empty if it may, or is down already. */
+  /**
+   * Returns a message for the operator that explains why the node must not be stopped now, or empty
+   * if the node may be stopped or is already down.
+   */
   public static Optional<String> whyNotStop(ClusterStatus cluster, String node) {
     if (cluster.groups().isEmpty()
         || cluster.groups().stream().anyMatch(group -> group.replicas().isEmpty())) {
@@ -42,9 +51,13 @@ public final class StopRules {
   }
 
   /**
-   * Why a rollout must not continue after the start of the node that has collected the status;
-   * empty if it may. A group does not count if the node already has a healthy replica of it, or if
-   * it is complete, although too small to spare a replica.
+   * Returns the reason why a rolling update must not continue yet, or empty if it may continue. The
+   * status must have been collected by the node that has just started: see {@link RolloutLatch}.
+   *
+   * <p>The update has to wait while stopping one more node could leave a group without a quorum. A
+   * group is ignored if this node already has a healthy replica of it. A group is also ignored if
+   * all its intended replicas are healthy, even if the group is too small to tolerate the loss of a
+   * replica.
    */
   static Optional<String> whyHoldRollout(ClusterStatus cluster) {
     var waiting =
@@ -60,7 +73,8 @@ public final class StopRules {
     if (!waiting.isEmpty()) {
       return Optional.of("Without one more node, " + describe(cluster, waiting) + remedy(cluster));
     }
-    // The status lists the new voters of a joint configuration, in which the old ones still count.
+    // Also wait while a replica is being moved away from this node. During a joint configuration,
+    // the status lists only the new voters, although a quorum of the old voters is still required.
     var self = Optional.of(cluster.self());
     return cluster.moves().stream()
         .filter(move -> move.from().equals(self))
@@ -68,7 +82,10 @@ public final class StopRules {
         .map(move -> "A replica of " + move.group() + " is still being replaced.");
   }
 
-  /** None while the reporting node has just started, because a silent node may be running. */
+  /**
+   * Returns the nodes that the status reports as down. The stream is empty while the reporting node
+   * has just started, because a node that has not responded yet may still be running.
+   */
   private static Stream<String> downNodes(ClusterStatus cluster) {
     return cluster.problems(Kind.NODES_DOWN).stream().flatMap(problem -> problem.nodes().stream());
   }

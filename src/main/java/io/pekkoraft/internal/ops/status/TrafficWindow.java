@@ -10,7 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Turns a node's cumulative counters into the traffic of the last 10 s. Thread-safe. */
+/**
+ * Converts the cumulative write counters of a node into its traffic over approximately the last 10
+ * seconds, for the cluster status. It keeps the most recent samples of the counters, and subtracts
+ * the oldest sample from the current values. This class is thread-safe.
+ */
 final class TrafficWindow {
   static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(2);
   private static final int SAMPLES = 5;
@@ -19,14 +23,22 @@ final class TrafficWindow {
 
   private record Sample(long atNanos, Map<String, CommandStatistics> counters) {}
 
-  /** The traffic of one node by type, within so many seconds. */
+  /**
+   * The recent traffic of one node.
+   *
+   * @param seconds the length of the period in which the traffic was counted
+   * @param byType the statistics for that period, by entity type
+   */
   record Recent(double seconds, Map<String, CommandStatistics> byType) {
     private double rate(long count) {
       return count / Math.max(1, seconds);
     }
   }
 
-  /** Call it at the start, and then after each {@link #SAMPLE_INTERVAL}. */
+  /**
+   * Records a sample of the counters. Call this method once before the first call of {@link
+   * #recent}, and then once every {@link #SAMPLE_INTERVAL}.
+   */
   synchronized void sample(long nowNanos, Map<String, CommandStatistics> counters) {
     samples.addLast(new Sample(nowNanos, counters));
     if (samples.size() > SAMPLES) {
@@ -42,7 +54,10 @@ final class TrafficWindow {
     return new Recent((nowNanos - oldest.atNanos()) / 1e9, byType);
   }
 
-  /** Adds the rates of the nodes, and merges their histograms. The result is sorted by type. */
+  /**
+   * Returns the traffic of the whole cluster, sorted by entity type. The rates of the nodes are
+   * added, and their latency histograms are merged.
+   */
   static List<ClusterStatus.Traffic> sum(Collection<Recent> nodes) {
     return nodes.stream()
         .flatMap(node -> node.byType().keySet().stream())

@@ -1,8 +1,9 @@
 /**
- * The status of the whole cluster: its nodes, groups and traffic. The console, {@code ctl} and the
- * metrics all report this one model.
+ * Collects the status of the whole cluster: its nodes, Raft groups, traffic and problems. The web
+ * console, the {@code ctl} command and the metrics all report this same status. {@code
+ * ClusterMonitor} is the entry point.
  *
- * <p>Needs no optional dependency.
+ * <p>This package needs no optional dependency.
  */
 @NullMarked
 package io.pekkoraft.internal.ops.status;

@@ -12,8 +12,9 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The page of the cluster at {@code /console}. All its URLs are relative, so it works under any
- * path prefix. Applications use {@code RaftManagement}.
+ * Serves the files of the console at {@code /console}. The console is the web page that shows the
+ * nodes, Raft groups and entities of the cluster. All URLs in the page are relative, so it works
+ * under any path prefix. Applications obtain this route through {@code RaftManagement}.
  */
 @InternalApi
 public final class Console extends AllDirectives {
@@ -49,7 +50,7 @@ public final class Console extends AllDirectives {
         path(PathMatchers.segment(), name -> get(() -> files.file(name))));
   }
 
-  /** Redirects the root of a server, or of a path prefix, to the console. */
+  /** Returns a route that redirects the root of a server, or of a path prefix, to the console. */
   public static Route redirectFromRoot() {
     return Directives.pathEndOrSingleSlash(
         () ->
@@ -61,7 +62,10 @@ public final class Console extends AllDirectives {
                             + "console")));
   }
 
-  /** The location is relative, because a proxy may have removed a prefix from the request. */
+  /**
+   * Returns a route that redirects GET requests to a relative location. An absolute location could
+   * be wrong, because a proxy may have removed a prefix from the request's path.
+   */
   private static Route redirectTo(String location) {
     return Directives.get(
         () ->

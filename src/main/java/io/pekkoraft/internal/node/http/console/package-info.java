@@ -1,4 +1,7 @@
-/** The web page of a node, which shows the nodes, groups and entities of the whole cluster. */
+/**
+ * The console: a web page that a node serves, and that shows the nodes, Raft groups and entities of
+ * the whole cluster.
+ */
 @NullMarked
 package io.pekkoraft.internal.node.http.console;
 
