@@ -4,9 +4,11 @@ import io.pekkoraft.ReadConsistency;
 import java.util.TreeMap;
 
 /**
- * Records when writes were acknowledged. Some reads may miss recent writes ({@link
- * ReadConsistency.Stale}, {@link ReadConsistency.AtLeast}); this class computes which writes such a
- * read must still see.
+ * Records when writes were acknowledged to the {@link Clients} of a simulation. Some reads are
+ * allowed to miss recent writes ({@link ReadConsistency.Stale} and {@link
+ * ReadConsistency.AtLeast}), so they cannot be checked for linearizability. This class computes
+ * which writes such a read must still see. For example, a stale read that tolerates one second of
+ * staleness must see a write that was acknowledged two seconds earlier.
  */
 final class AcknowledgedWrites {
   /**
@@ -29,13 +31,18 @@ final class AcknowledgedWrites {
     highestIndexByTime.merge(nowNanos, Math.max(index, highestIndexAt(nowNanos)), Math::max);
   }
 
-  /** The highest index that was acknowledged at or before {@code timeNanos}. */
+  /**
+   * Returns the highest log index that was acknowledged at or before {@code timeNanos}, or 0 if no
+   * write was acknowledged by then.
+   */
   private long highestIndexAt(long timeNanos) {
     var last = highestIndexByTime.floorEntry(timeNanos);
     return last == null ? 0 : last.getValue();
   }
 
-  /** The index up to which a read that is sent at {@code nowNanos} must see all writes. */
+  /**
+   * Returns the log index up to which a read that is sent at {@code nowNanos} must see all writes.
+   */
   long requiredIndex(ReadConsistency consistency, long nowNanos) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return atLeast.index().value();
@@ -44,12 +51,15 @@ final class AcknowledgedWrites {
     return highestIndexAt(nowNanos - (long) (maxStaleness.toNanos() / MIN_CLOCK_RATE));
   }
 
-  /** The highest index that was acknowledged. */
+  /**
+   * Returns the highest log index that has been acknowledged, or 0 if no write has been
+   * acknowledged.
+   */
   long highestIndex() {
     return highestIndexByTime.isEmpty() ? 0 : highestIndexByTime.lastEntry().getValue();
   }
 
-  /** Whether reads with this consistency may miss acknowledged writes. */
+  /** Returns true if reads with this consistency may miss acknowledged writes. */
   static boolean mayMissWrites(ReadConsistency consistency) {
     return consistency instanceof ReadConsistency.Stale
         || consistency instanceof ReadConsistency.AtLeast;

@@ -7,10 +7,13 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import java.util.Optional;
 
 /**
- * A command as the first peer has applied it.
+ * Records how a command was applied by the first peer that applied it in a simulation. {@link
+ * Oracles} passes this record to the checks that follow the Raft log command by command.
  *
- * @param timer the timer that has applied it; empty if a client has proposed it
- * @param effect empty if the handler has failed, or its effect was refused
+ * @param timer the log entry of the timer that issued the command, or empty if a client proposed
+ *     the command
+ * @param effect the effect that the command handler returned, or empty if the handler failed or its
+ *     effect was rejected
  */
 record AppliedCommand(
     CommandContext context,

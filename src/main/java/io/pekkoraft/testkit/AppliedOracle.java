@@ -14,8 +14,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks that all state machines apply the same commands in the same order, each once (State
- * Machine Safety, §5.4.3).
+ * Checks during a simulation that the state machines of all peers apply the same commands in the
+ * same order, and apply each command once (State Machine Safety, §5.4.3). It also checks that the
+ * commands of a client session take effect at most once and in order (thesis §6.3), and that
+ * snapshots agree with each other.
+ *
+ * <p>This class is one of the {@link Oracles}, which observe a simulated run and fail it when a
+ * rule is violated. For example, the run fails if one peer applies a command at index 7 and another
+ * peer moves from index 6 directly to index 8.
  */
 final class AppliedOracle {
   private final Oracles.Violations violations;
@@ -26,24 +32,25 @@ final class AppliedOracle {
   /** For each snapshot, the commands that it includes, keyed by the index of the last command. */
   private final Map<LogIndex, CommandHistory> histories = new TreeMap<>();
 
-  /** The index at which each command of a session took effect. */
+  /** The log index at which each command of a client session took effect. */
   private final Map<SessionCommandId, LogIndex> sessionCommandIndexes = new HashMap<>();
 
   private final Map<SessionCommandId, Submission> submissions = new HashMap<>();
 
-  /** For each client, its command that took effect last. */
+  /** For each client, the command of that client that took effect most recently. */
   private final Map<PeerId, Submission> lastOfClient = new HashMap<>();
 
-  /** The command at an index, and the peer that applied it first. */
+  /** The command at a log index, with its term and the peer that applied it first. */
   private record Applied(PeerId peer, Command<?> command, Term term) {}
 
-  /** Identifies a command of a session, also when it is retried. */
+  /** Identifies a command of a client session. All retries of the command have the same id. */
   private record SessionCommandId(SessionId session, long sequence) {}
 
   /**
-   * A command that was proposed to a session's client.
+   * A command that the test has proposed through a client with a session.
    *
-   * @param position counts the commands of the client, in the order in which they were proposed
+   * @param position the position of the command among the client's commands, in the order in which
+   *     they were proposed
    */
   record Submission(PeerId client, long position, Command<?> command) {}
 
@@ -52,7 +59,7 @@ final class AppliedOracle {
     this.logs = logs;
   }
 
-  /** Records under which serial number a client has sent a command. */
+  /** Records the serial number with which a client has sent a command. */
   void sent(SerialNumber number, Submission submission) {
     submissions.put(new SessionCommandId(number.session(), number.sequence()), submission);
   }
@@ -132,8 +139,8 @@ final class AppliedOracle {
   // Snapshots (§7).
 
   /**
-   * Records that a peer writes a snapshot of the state after {@code history}. All snapshots at one
-   * index must include the same commands.
+   * Records that a peer writes a snapshot of the state that results from the commands in {@code
+   * history}, and checks that all snapshots at the same index include the same commands.
    */
   void wroteSnapshot(PeerId peer, CommandHistory history) {
     var other = histories.putIfAbsent(history.lastIndex(), history);
@@ -145,14 +152,16 @@ final class AppliedOracle {
   }
 
   /**
-   * The commands up to index {@code last}; null if no peer has written a snapshot at that index.
+   * Returns the commands up to index {@code last}, or null if no peer has written a snapshot at
+   * that index.
    */
   CommandHistory historyThrough(LogIndex last) {
     return histories.get(last);
   }
 
   /**
-   * Checks that a snapshot that a peer has restored is not older than the state that it replaces.
+   * Records that a peer has restored a snapshot, and checks that the snapshot is not older than the
+   * state that it replaces.
    */
   void restored(PeerId peer, LogPosition position) {
     logs.restored(peer, position);

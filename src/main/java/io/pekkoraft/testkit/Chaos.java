@@ -19,9 +19,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Injects random faults and sends requests, all drawn from the seed. Each run first chooses which
- * kinds of faults occur, and how often (swarm testing). If every run had all kinds, some faults
- * would hide the effects of others.
+ * Injects random faults into a simulated {@link Cluster}, such as crashes, network partitions and
+ * disk stalls, while it sends client requests. All random choices are derived from the seed of the
+ * simulation, so a run can be reproduced.
+ *
+ * <p>Each run first chooses which kinds of faults occur, and how often (swarm testing). If every
+ * run had all kinds of faults, some faults would hide the effects of others.
  *
  * <pre>{@code
  * Simulation.of(Counter::new)
@@ -31,7 +34,7 @@ import java.util.stream.Stream;
 public final class Chaos {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  /** A client process crashes after this many requests on average. */
+  /** The average number of requests after which the process of a client with a session crashes. */
   private static final int REQUESTS_PER_CLIENT_CRASH = 100;
 
   /**
@@ -61,7 +64,10 @@ public final class Chaos {
   private final List<GroupClient> groupClients = new ArrayList<>();
   private int nextCommandNumber;
 
-  /** The number of future leaders that crash or are isolated right after their election. */
+  /**
+   * The number of upcoming leaders that will be crashed or isolated immediately after their
+   * election.
+   */
   private int leadersToDisturb;
 
   private enum Fault {
@@ -84,7 +90,7 @@ public final class Chaos {
     CLOCK_DRIFT
   }
 
-  /** The requests that clients send during the run. */
+  /** Defines the requests that clients send during a run, and which kinds of clients send them. */
   public interface Workload {
     /**
      * Creates a command that differs from all earlier commands.
@@ -93,24 +99,34 @@ public final class Chaos {
      */
     Command<?> command(int number, RandomGenerator random);
 
-    /** The query to send next, or empty if the next request is a command. */
+    /**
+     * Returns the query to send next, or empty if the next request is a command. By default, only
+     * commands are sent.
+     */
     default Optional<Query<?>> query(RandomGenerator random) {
       return Optional.empty();
     }
 
-    /** Whether members may be added and removed, and disks may be lost or damaged. */
+    /**
+     * Returns true if the run may add and remove members, and may lose or corrupt disks. The
+     * default is true.
+     */
     default boolean allowsMembershipChanges() {
       return true;
     }
 
-    /** The number of additional clients with sessions. */
+    /**
+     * Returns the number of additional client processes that send requests in a session (see {@link
+     * Cluster#newClient}). The default is 0, and requests are also sent directly to the peers in
+     * any case.
+     */
     default int sessionClients() {
       return 0;
     }
 
     /**
-     * The number of additional processes that send requests through a {@link
-     * io.pekkoraft.javadsl.RaftGroup}.
+     * Returns the number of additional client processes that send requests through a {@link
+     * io.pekkoraft.javadsl.RaftGroup}. The default is 0.
      */
     default int groupClients() {
       return 0;
@@ -146,9 +162,9 @@ public final class Chaos {
   }
 
   /**
-   * Injects random faults for {@code duration} of virtual time.
+   * Injects random faults and proposes commands for {@code duration} of virtual time.
    *
-   * @param commands creates a distinct command for each number, starting at 0
+   * @param commands a function that creates a distinct command for each number, starting at 0
    */
   public static void run(
       Cluster cluster, Duration duration, IntFunction<? extends Command<?>> commands) {
@@ -156,16 +172,17 @@ public final class Chaos {
   }
 
   /**
-   * Injects random faults for {@code duration} of virtual time. After that, some faults may
-   * continue until {@link Cluster#recover()}.
+   * Injects random faults and sends the requests of a workload for {@code duration} of virtual
+   * time. Some faults may persist after this method returns, until {@link Cluster#recover()} is
+   * called.
    */
   public static void run(Cluster cluster, Duration duration, Workload workload) {
     new Chaos(cluster, workload, cluster.random()).run(duration);
   }
 
   /**
-   * Random settings for {@link Simulation#settings}, often with limits so low that a run reaches
-   * them.
+   * Returns random settings for {@link Simulation#settings}, derived from the seed. The settings
+   * often contain limits that are low enough for a run to reach them.
    */
   public static String settings(long seed) {
     return RandomSettings.of(new SplittableRandom(seed));
@@ -210,7 +227,8 @@ public final class Chaos {
   }
 
   /**
-   * A random duration with a log-uniform distribution: each order of magnitude is equally likely.
+   * Returns a random duration with a log-uniform distribution, in which each order of magnitude is
+   * equally likely.
    */
   private Duration logUniform(double fromMillis, double toMillis) {
     var millis = fromMillis * Math.pow(toMillis / fromMillis, random.nextDouble());
@@ -225,7 +243,7 @@ public final class Chaos {
     sendRequests(end);
     while (cluster.time().compareTo(end) < 0) {
       cluster.runFor(Duration.ofNanos(1 + random.nextLong(2 * faultInterval.toNanos())));
-      cluster.status(randomPeer()); // The oracles check the status.
+      cluster.status(randomPeer()); // Request a status so that the oracles check it.
       for (var fault : Fault.values()) {
         if (random.nextDouble() < probabilities.get(fault)) {
           inject(fault, randomPeer());
@@ -387,9 +405,10 @@ public final class Chaos {
   }
 
   /**
-   * Lets the monotonic clock drift by up to 5%, and the wall clock jump by up to an hour.
+   * Makes a peer's monotonic clock drift by up to 5%, and its wall clock jump by up to an hour.
    *
-   * @param direction from 0 (slow and behind) to 1 (fast and ahead)
+   * @param direction a value from 0 (the monotonic clock is slow and the wall clock is behind) to 1
+   *     (the monotonic clock is fast and the wall clock is ahead)
    */
   private void disturbClocks(PeerId victim, double direction) {
     cluster.drift(victim, 0.95 + direction * 0.1);

@@ -18,8 +18,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Sends requests of simulated clients directly to peers, and records the history of requests and
- * replies.
+ * Implements {@link Cluster#propose} and {@link Cluster#read} in a simulation. It delivers each
+ * request directly to one peer, without retries or a session, and records the requests and replies
+ * so that the history can be checked for linearizability. A read that is allowed to miss recent
+ * writes is instead checked against the {@link AcknowledgedWrites}.
  */
 final class Clients {
   private final SimulatedClient.Shared shared;
@@ -56,7 +58,7 @@ final class Clients {
         done -> shared.monotonicReads().check(requiredIndex, done));
   }
 
-  /** The highest index of a write that was acknowledged to one of these clients. */
+  /** Returns the highest log index of a write that was sent through this class and acknowledged. */
   long latestAcknowledged() {
     return acknowledged.highestIndex();
   }
@@ -120,7 +122,8 @@ final class Clients {
         onSuccess.accept(request);
       }
     } catch (AssertionError e) {
-      shared.world().fail(e); // Throwing here would stop the peer without failing the run.
+      // Report the error, because throwing it here would stop the peer without failing the run.
+      shared.world().fail(e);
     }
   }
 }

@@ -38,9 +38,13 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A simulated group of peers, which {@link Simulation#run} passes to a test. All times are virtual.
- * An unknown peer id causes an {@link IllegalArgumentException}. Only the test's thread may use
- * this class.
+ * A simulated Raft group, which {@link Simulation#run} passes to a test. The test uses this class
+ * to send requests, inject faults, advance time, and inspect the peers (the members of the group).
+ * Each peer runs in its own simulated process, with its own simulated disk.
+ *
+ * <p>All times are virtual: time advances only in methods such as {@link #runFor} and {@link
+ * #await}. A method throws an {@link IllegalArgumentException} if it is given an unknown peer id.
+ * Only the test's thread may use this class.
  */
 public final class Cluster {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -75,8 +79,9 @@ public final class Cluster {
     this.random = world.random();
     var config = overrides.withFallback(NodeConfig.COMPLETE.getConfig("pekko-raft"));
     var settings = PeerSettings.create(InternalLimits.allowedIn(config));
-    // A leader appends one no-op for each state check. The oracle's limit on no-ops is higher,
-    // because several peers may act as leaders at once and clocks may run fast.
+    // A leader appends one no-op entry for each state check (a periodic comparison of the peers'
+    // states). Allow more no-ops than that, because several peers may act as leaders at once and
+    // clocks may run fast.
     var checkNanos = settings.limits().stateCheckInterval().toNanos();
     oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / checkNanos));
     this.processes =
@@ -115,22 +120,22 @@ public final class Cluster {
   }
 
   /**
-   * Kills the process, like kill -9. Of the writes in progress, a random prefix survives in the
-   * operating system's cache; the rest is lost.
+   * Kills the process of a peer, like {@code kill -9}. A random prefix of the disk writes in
+   * progress survives in the operating system's cache, and the remaining writes are lost.
    */
   public void crash(PeerId id) {
     processes.kill(network.requirePeer(id));
   }
 
   /**
-   * Simulates a power loss of the peer's machine. Of the writes that were not synced, a random
-   * prefix survives; the rest is lost.
+   * Simulates a power loss of the peer's machine. A random prefix of the writes that were not
+   * synced survives, and the remaining unsynced writes are lost.
    */
   public void losePower(PeerId id) {
     processes.losePower(network.requirePeer(id));
   }
 
-  /** Kills the process, like {@link #crash}, and starts it again. */
+  /** Kills the process of a peer, like {@link #crash}, and starts it again. */
   public void restart(PeerId id) {
     crash(id);
     start(id);
@@ -163,10 +168,11 @@ public final class Cluster {
   }
 
   /**
-   * Simulates a power loss that also destroys synced writes at the end of the peer's journal. The
-   * journal detects the loss when the peer is started again.
+   * Simulates a power loss that also destroys synced writes at the end of the peer's journal, which
+   * stores its Raft log. The journal detects the loss when the peer is started again.
    *
-   * @param writes the most writes to lose; the peer always remembers its group
+   * @param writes the maximum number of writes to lose. The writes with which the peer joined its
+   *     group are never lost
    */
   public void loseEndOfLog(PeerId id, int writes) {
     restoreOldCopy(id, writes);
@@ -174,8 +180,9 @@ public final class Cluster {
   }
 
   /**
-   * Like {@link #loseEndOfLog}, but the journal does not detect the loss. The group loses
-   * acknowledged commands if the peer votes before its leader has noticed the loss.
+   * Destroys synced writes like {@link #loseEndOfLog}, but so that the journal does not detect the
+   * loss, as if the disk had been replaced with an older copy. The group can lose acknowledged
+   * commands if the peer votes before its leader has noticed the loss.
    */
   public void restoreOldCopy(PeerId id, int writes) {
     losePower(id);
@@ -183,7 +190,7 @@ public final class Cluster {
     shared.record(id, "has lost up to " + writes + " synced writes");
   }
 
-  /** Simulates a power loss after which the peer can't read any of its snapshots. */
+  /** Simulates a power loss after which the peer cannot read any of its snapshots. */
   public void loseSnapshots(PeerId id) {
     losePower(id);
     disk(id).snapshots().retain(List.of());
@@ -200,31 +207,32 @@ public final class Cluster {
     processes.startFailureDetectors();
   }
 
-  /** Pauses the process, as with SIGSTOP, and continues it after {@code duration}. */
+  /** Pauses the process of a peer, as with SIGSTOP, and resumes it after {@code duration}. */
   public void pause(PeerId id, Duration duration) {
     processes.pause(network.requirePeer(id), duration);
   }
 
   /**
-   * Keeps the actors of a process busy for {@code duration}: timers expire and messages arrive, but
-   * none is handled until that time has passed.
+   * Keeps the actors of a peer's process busy for {@code duration}. Timers expire and messages
+   * arrive during this time, but the actors handle them only afterward.
    */
   public void busy(PeerId id, Duration duration) {
     processes.keepBusy(network.requirePeer(id), duration);
   }
 
   /**
-   * From now on, the command handler of this peer takes {@code duration} of virtual time for each
-   * command. By default, it takes no time.
+   * Makes the command handler of a peer take {@code duration} of virtual time for each command from
+   * now on. By default, the handler takes no time.
    */
   public void slowHandler(PeerId id, Duration duration) {
     processes.slowHandler(network.requirePeer(id), duration);
   }
 
   /**
-   * Changes the speed of a process's clock.
+   * Changes the speed of the monotonic clock of a peer's process.
    *
-   * @param rate the speed relative to virtual time, above 0; at 1.01 the clock runs 1% fast
+   * @param rate the speed relative to virtual time, which must be positive. At 1.01, the clock runs
+   *     1% fast
    */
   public void drift(PeerId id, double rate) {
     if (!(rate > 0)) {
@@ -234,9 +242,10 @@ public final class Cluster {
   }
 
   /**
-   * Lets the wall clock of a process jump. A restart corrects it.
+   * Makes the wall clock of a peer's process jump. Restarting the process corrects the clock.
    *
-   * @param error how far the clock is ahead of the true time from now on; negative if it is behind
+   * @param error how far the clock is ahead of the true time from now on, or a negative duration if
+   *     it is behind
    */
   public void skewWallClock(PeerId id, Duration error) {
     processes.setWallClockError(network.requirePeer(id), error);
@@ -255,7 +264,11 @@ public final class Cluster {
     restart(id);
   }
 
-  /** See {@link Oracles#tolerateUnserializableEffects}. */
+  /**
+   * Lets the run continue when the state machine returns an effect that cannot be serialized, so
+   * that a test can check how the peers handle this. See {@link
+   * Oracles#tolerateUnserializableEffects}.
+   */
   void tolerateUnserializableEffects() {
     oracles.tolerateUnserializableEffects();
   }
@@ -273,8 +286,8 @@ public final class Cluster {
   }
 
   /**
-   * Restarts all processes. From now on, each of them also runs {@code application}, which is
-   * called at each start of a process.
+   * Restarts the processes of all peers, and runs application code in each of them. From now on,
+   * {@code application} is called each time that a peer's process starts.
    */
   public void runInEachProcess(Consumer<PeerProcess> application) {
     processes.runInEachProcess(node -> application.accept(new PeerProcess(node, shared)));
@@ -291,8 +304,8 @@ public final class Cluster {
   }
 
   /**
-   * Delivers messages of another group to this peer, which must ignore them. The peers of that
-   * group have the same ids as those of this cluster.
+   * Delivers messages from a different Raft group to a peer, which must ignore them. The peers of
+   * the other group have the same ids as the peers of this cluster.
    */
   public void receiveFromOtherGroup(PeerId id) {
     var node = processes.reachable(network.requirePeer(id));
@@ -305,32 +318,35 @@ public final class Cluster {
 
   // Network and disks.
 
-  /** Cuts all links from and to this peer. */
+  /** Cuts all network links from and to a peer. */
   public void isolate(PeerId id) {
     network.isolate(id);
   }
 
-  /** Restores all links from and to this peer, except those to isolated peers. */
+  /** Restores all network links from and to a peer, except the links to other isolated peers. */
   public void heal(PeerId id) {
     network.heal(id);
   }
 
-  /** Restores all links. */
+  /** Restores all network links. */
   public void heal() {
     network.heal();
   }
 
-  /** The links between the peers, and their faults. */
+  /** Returns the simulated network between the peers, for injecting faults. */
   public Network network() {
     return network;
   }
 
-  /** The disk of a peer, for injecting faults. */
+  /** Returns the simulated disk of a peer, for injecting faults. */
   public Disk disk(PeerId id) {
     return processes.disk(network.requirePeer(id));
   }
 
-  /** From now on, a sync of any disk takes between {@code min} and three times {@code min}. */
+  /**
+   * Slows down the disks of all peers, so that each sync takes between {@code min} and three times
+   * {@code min} from now on.
+   */
   public void slowDisks(Duration min) {
     var slow = Disk.Conditions.FAST.withMinLatency(min).withMaxLatency(min.multipliedBy(3));
     ids.forEach(id -> disk(id).conditions(slow));
@@ -338,21 +354,22 @@ public final class Cluster {
 
   // Clients.
 
-  /** Sends a command to one peer and does not wait. */
+  /** Sends a command to one peer, and returns without waiting for the reply. */
   public <R> Request<R> propose(PeerId id, Command<R> command) {
     return clients.propose(network.requirePeer(id), command);
   }
 
-  /** Sends a linearizable query to one peer and does not wait. */
+  /** Sends a linearizable query to one peer, and returns without waiting for the reply. */
   public <R> Request<R> read(PeerId id, Query<R> query) {
     return read(id, query, ReadConsistency.linearizable());
   }
 
   /**
-   * Sends a query to one peer and does not wait.
+   * Sends a query to one peer, and returns without waiting for the reply.
    *
-   * @param consistency decides how the result is checked: {@link ReadConsistency.Stale} and {@link
-   *     ReadConsistency.AtLeast} may miss writes, all others must be linearizable
+   * @param consistency the consistency of the read, which also determines how the simulation checks
+   *     the result. {@link ReadConsistency.Stale} and {@link ReadConsistency.AtLeast} may miss
+   *     recent writes, and all other reads must be linearizable
    */
   public <R> Request<R> read(PeerId id, Query<R> query, ReadConsistency consistency) {
     return clients.read(network.requirePeer(id), query, consistency);
@@ -372,12 +389,18 @@ public final class Cluster {
     return client;
   }
 
-  /** Starts a separate process that subscribes to the values of a type, from now on. */
+  /**
+   * Starts a separate process that subscribes to the values of the given type that the state
+   * machine publishes from now on.
+   */
   public <T> SimulatedSubscriber<T> subscribe(Class<T> type) {
     return subscribe(type, Optional.empty());
   }
 
-  /** Starts a separate process that subscribes to the values of a type after a log index. */
+  /**
+   * Starts a separate process that subscribes to the values of the given type that the state
+   * machine publishes after the log index {@code after}.
+   */
   public <T> SimulatedSubscriber<T> subscribe(Class<T> type, LogIndex after) {
     return subscribe(type, Optional.of(after));
   }
@@ -389,7 +412,10 @@ public final class Cluster {
     return subscriber;
   }
 
-  /** Ends the faults of all subscribers, and waits until each has all values or an error. */
+  /**
+   * Reconnects and resumes all subscribers, and waits until each subscriber has received all
+   * published values, has failed, or has crashed.
+   */
   void awaitSubscribers() {
     subscribers.forEach(SimulatedSubscriber::reconnect);
     subscribers.forEach(SimulatedSubscriber::resume);
@@ -412,9 +438,9 @@ public final class Cluster {
   }
 
   /**
-   * Sends a message to a peer and does not wait.
+   * Sends a message to a peer, and returns without waiting for the reply.
    *
-   * @return the process of the peer; empty if it does not run
+   * @return the process of the peer, or empty if the peer is not running
    */
   <A> Optional<Node> ask(
       PeerId id, Function<ActorRef<A>, RaftMessage> message, Consumer<A> onReply) {
@@ -428,61 +454,68 @@ public final class Cluster {
   }
 
   /**
-   * The number of requests sent with {@link #propose} or {@link #read} that a peer has not
-   * answered.
+   * Returns the number of requests that were sent to a peer with {@link #propose} or {@link #read}
+   * and that the peer has not answered.
    */
   public int pending(PeerId id) {
     return clients.pending(network.requirePeer(id));
   }
 
-  /** The requests of all clients so far, in order. */
+  /** Returns the requests that all clients have sent so far, in order. */
   public List<Request<?>> requests() {
     return Collections.unmodifiableList(shared.requests());
   }
 
-  /** The highest log index of a command that was sent with {@link #propose} and acknowledged. */
+  /**
+   * Returns the highest log index of a command that was sent with {@link #propose} and
+   * acknowledged.
+   */
   public LogIndex latestAcknowledged() {
     return LogIndex.of(clients.latestAcknowledged());
   }
 
-  /** The calls and results of all clients so far. */
+  /** Returns the history of the calls that all clients have made so far, with their results. */
   History history() {
     return shared.history();
   }
 
-  /** The results and states that the applied commands lead to. */
+  /**
+   * Returns the model that replays the applied commands to compute the expected results and states.
+   */
   ReplayedLog replayedLog() {
     return replayedLog;
   }
 
   // The group.
 
-  /** All peers, including those that are stopped or are not members of the group. */
+  /** Returns all peers, including peers that are stopped or are not members of the group. */
   public SortedSet<PeerId> peers() {
     return Collections.unmodifiableSortedSet(ids);
   }
 
-  /** All peers except these. */
+  /** Returns all peers except the given peers. */
   public List<PeerId> others(PeerId... except) {
     return network.others(except);
   }
 
-  /** Whether the peer's process is alive, even if it is paused or isolated. */
+  /** Returns true if the peer's process is alive, even if it is paused or isolated. */
   public boolean isRunning(PeerId id) {
     return processes.isRunning(network.requirePeer(id));
   }
 
-  /** The peers that {@linkplain #isRunning are running}, sorted by id. */
+  /** Returns the peers that {@linkplain #isRunning are running}, sorted by id. */
   public List<PeerId> running() {
     return ids.stream().filter(this::isRunning).toList();
   }
 
-  /** The peers that are running and are not isolated. */
+  /** Returns the peers that are running and are not {@linkplain #isolate isolated}. */
   public List<PeerId> connected() {
     return running().stream().filter(id -> !network.isIsolated(id)).toList();
   }
 
-  /** The status of a peer; empty if the peer is stopped or does not reply at once. */
+  /**
+   * Returns the status of a peer, or empty if the peer is stopped or does not reply immediately.
+   */
   public Optional<RaftStatus> status(PeerId id) {
     var replies = new ArrayList<RaftStatus>();
     if (this.<RaftStatus>ask(id, GetStatus::new, replies::add).isPresent()) {
@@ -492,7 +525,10 @@ public final class Cluster {
     return replies.stream().findFirst();
   }
 
-  /** The problems of a peer; empty if the peer does not answer at once. */
+  /**
+   * Returns a peer's explanation of its current problems, or empty if the peer does not reply
+   * immediately.
+   */
   Optional<Explanation> explain(PeerId id) {
     var replies = new ArrayList<Explanation>();
     if (this.<Explanation>ask(id, Explain::new, replies::add).isPresent()) {
@@ -501,7 +537,10 @@ public final class Cluster {
     return replies.stream().findFirst();
   }
 
-  /** The status of the connected leader with the newest term. */
+  /**
+   * Returns the status of the {@linkplain #connected connected} leader with the highest term, or
+   * empty if no connected peer is a leader.
+   */
   Optional<RaftStatus> leaderStatus() {
     return connected().stream()
         .map(this::status)
@@ -510,7 +549,7 @@ public final class Cluster {
         .max((a, b) -> a.term().compareTo(b.term()));
   }
 
-  /** The newest term of the running peers. */
+  /** Returns the highest term among the running peers. */
   Term newestTerm() {
     return running().stream()
         .flatMap(id -> status(id).stream())
@@ -519,7 +558,10 @@ public final class Cluster {
         .orElseThrow();
   }
 
-  /** The connected leader with the newest term, if all connected members follow it. */
+  /**
+   * Returns the {@linkplain #connected connected} leader with the highest term, provided that all
+   * connected members follow it. Otherwise the result is empty.
+   */
   public Optional<PeerId> leader() {
     return leaderStatus()
         .filter(leader -> connected().stream().allMatch(id -> followsOrIsNoMember(id, leader)))
@@ -532,25 +574,35 @@ public final class Cluster {
         || status(id).flatMap(RaftStatus::leader).equals(Optional.of(leader.id()));
   }
 
-  /** Waits for a leader that all connected members follow, for up to five virtual seconds. */
+  /**
+   * Waits up to five virtual seconds for a leader that all {@linkplain #connected connected}
+   * members follow, and returns that leader.
+   */
   public PeerId awaitLeader() {
     await("all members follow one leader", Duration.ofSeconds(5), () -> leader().isPresent());
     return leader().orElseThrow();
   }
 
-  /** The most recently elected leader, by term. It may have stopped or stepped down since. */
+  /**
+   * Returns the leader that was elected in the highest term so far. That peer may have stopped or
+   * stepped down since its election.
+   */
   public Optional<PeerId> lastLeader() {
     return oracles.elections().lastLeader();
   }
 
-  /** The configuration of the leader with the newest term; empty if there is no leader. */
+  /**
+   * Returns the configuration of the {@linkplain #connected connected} leader with the highest
+   * term, or empty if there is no such leader.
+   */
   public Optional<VersionedConfiguration> members() {
     return leaderStatus().map(RaftStatus::configuration);
   }
 
   /**
-   * The running members of the leader's configuration, without those that report an incarnation
-   * mismatch.
+   * Returns the running peers that are members of the leader's configuration. A peer is excluded if
+   * it reports an incarnation mismatch, which means that it has lost the disk with which it became
+   * a member.
    */
   public List<PeerId> runningMembers() {
     var members = members();
@@ -560,12 +612,12 @@ public final class Cluster {
         .toList();
   }
 
-  /** The commands that led to the current state of a peer, oldest first. */
+  /** Returns the commands that led to the current state of a peer, oldest first. */
   public List<Command<?>> applied(PeerId id) {
     return processes.appliedCommands(id);
   }
 
-  /** The number of running peers that have applied the command. */
+  /** Returns the number of running peers that have applied the command. */
   public long appliedBy(Command<?> command) {
     return running().stream().filter(id -> applied(id).contains(command)).count();
   }
@@ -609,8 +661,9 @@ public final class Cluster {
   }
 
   /**
-   * Waits until all running members have applied the same commands. Timers may fire for ever, so
-   * while one is pending, it waits only for the commands that a peer had applied before this call.
+   * Waits until all running members have applied the same commands. While a timer of the state
+   * machine is pending, the method waits only for the commands that some peer had applied before
+   * this call, because timers may keep issuing new commands forever.
    */
   public void awaitAgreement() {
     var last = oracles.lastCommandIndex();
@@ -623,7 +676,7 @@ public final class Cluster {
                     == 1);
   }
 
-  /** The time on the wall clock that is furthest behind. */
+  /** Returns the time on the wall clock that is furthest behind among the peers. */
   Instant earliestWallClock() {
     return processes.earliestWallClock();
   }
@@ -635,19 +688,21 @@ public final class Cluster {
             .allMatch(id -> status(id).filter(it -> it.lastApplied().isAtLeast(index)).isPresent());
   }
 
-  /** Whether so many disks are lost that the group can never commit anything again. */
+  /**
+   * Returns true if so many disks have been lost that the group can never commit an entry again.
+   */
   public boolean hasLostQuorumPermanently() {
     return oracles.configurations().hasLostQuorumPermanently();
   }
 
   // Time and random numbers.
 
-  /** Virtual time since the start. */
+  /** Returns the virtual time that has elapsed since the start of the simulation. */
   public Duration time() {
     return Duration.ofNanos(world.now());
   }
 
-  /** Advances virtual time. */
+  /** Runs the simulation for {@code duration} of virtual time. */
   public void runFor(Duration duration) {
     if (duration.isNegative()) {
       throw new IllegalArgumentException("A duration must not be negative: " + duration);
@@ -655,7 +710,10 @@ public final class Cluster {
     world.runUntil(() -> false, world.now() + duration.toNanos());
   }
 
-  /** Runs {@code action} after {@code delay}, unless the test has ended by then. */
+  /**
+   * Schedules {@code action} to run after {@code delay} of virtual time. The action does not run if
+   * the test has finished by then.
+   */
   public void later(Duration delay, Runnable action) {
     world.after(delay.toNanos(), action);
   }
@@ -666,10 +724,10 @@ public final class Cluster {
   }
 
   /**
-   * Waits until {@code condition} holds.
+   * Runs the simulation until {@code condition} holds.
    *
-   * @param description describes the condition, for the error message
-   * @param timeout in virtual time
+   * @param description a description of the condition, for the error message
+   * @param timeout the maximum time to wait, in virtual time
    * @throws AssertionError if the condition does not hold within the timeout
    */
   public void await(String description, Duration timeout, BooleanSupplier condition) {
@@ -686,8 +744,8 @@ public final class Cluster {
   }
 
   /**
-   * A prefix for error messages, with one line for each peer that can't apply its log, and the
-   * reason.
+   * Returns a prefix for error messages, with one line for each peer that cannot apply its log.
+   * Each line names the peer and the reason.
    */
   private String applyFailures() {
     return oracles.applyFailures().entrySet().stream()
@@ -695,7 +753,7 @@ public final class Cluster {
         .collect(Collectors.joining());
   }
 
-  /** A new source of random numbers that is determined by the seed of the run. */
+  /** Returns a new source of random numbers that is determined by the seed of the run. */
   public SplittableRandom random() {
     return random.split();
   }
@@ -710,8 +768,9 @@ public final class Cluster {
   }
 
   /**
-   * Ends all network faults, disk faults and {@link #slowHandler} delays. Then starts all peers and
-   * waits for a leader. A process that stops later because of an earlier disk failure is restarted.
+   * Removes all network faults, disk faults and {@link #slowHandler} delays, then starts all peers
+   * and waits for a leader. A process that stops later because of an earlier disk failure is
+   * restarted.
    */
   public void recover() {
     endFaults();
@@ -725,8 +784,8 @@ public final class Cluster {
   }
 
   /**
-   * Ends all faults, starts all peers, and requires that none is leader five virtual seconds later.
-   * This check is for a group that has lost so many disks that no quorum is left.
+   * Removes all faults, starts all peers, and checks that no peer is the leader five virtual
+   * seconds later. This check is for a group that has lost so many disks that no quorum is left.
    */
   void requireNoLeader() {
     endFaults();
@@ -741,13 +800,13 @@ public final class Cluster {
     }
   }
 
-  /** Requires that running peers which have applied the same commands hold equal states. */
+  /** Checks that running peers that have applied the same commands have equal states. */
   void compareStates() {
     running().forEach(processes::compareFinalState);
     runFor(Duration.ZERO); // Throws an AssertionError if a comparison has failed.
   }
 
-  /** The initial settings of all peers. */
+  /** Returns the settings with which all peers initially start. */
   PeerSettings settings() {
     return shared.settings();
   }

@@ -6,7 +6,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** The commands that led to a state, as an immutable linked list. */
+/**
+ * The commands that led to a state of a simulated state machine, as an immutable linked list.
+ *
+ * <p>{@link ObservedStateMachine} keeps a history next to each state, so that the simulator can
+ * compare which commands the peers have applied. Successive histories share their common prefix, so
+ * appending a command copies nothing.
+ */
 final class CommandHistory {
   private static final CommandHistory NONE = new CommandHistory(null, LogIndex.ZERO, null, 0);
 
@@ -28,12 +34,15 @@ final class CommandHistory {
     return NONE;
   }
 
-  /** A new history that ends with {@code next}, which was applied at {@code index}. */
+  /**
+   * Returns a new history that consists of this history followed by {@code next}, which was applied
+   * at the log index {@code index}.
+   */
   CommandHistory append(LogIndex index, Command<?> next) {
     return new CommandHistory(this, index, next, size + 1);
   }
 
-  /** The log index of the last command; zero if the history is empty. */
+  /** Returns the log index of the last command, or zero if the history is empty. */
   LogIndex lastIndex() {
     return lastIndex;
   }
@@ -42,7 +51,7 @@ final class CommandHistory {
     return size;
   }
 
-  /** All commands, oldest first. */
+  /** Returns all commands of this history, oldest first. */
   List<Command<?>> commands() {
     if (commands == null) {
       var all = new ArrayList<Command<?>>(Collections.nCopies(size, null));

@@ -24,25 +24,43 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks the quorums of elections and commits, and the rules of membership changes (§6). */
+/**
+ * Checks, during a simulated run, that elections and commits are backed by a quorum and that
+ * membership changes follow the rules of §6. It is one of the {@link Oracles}, the checkers that
+ * observe a run and fail it when a rule is violated.
+ *
+ * <p>The fault injectors also ask this class whether the group can lose another disk, so that they
+ * do not unintentionally destroy more data than Raft can tolerate.
+ *
+ * <p>A configuration may record the <em>incarnation</em> of a peer, which identifies the life of
+ * that peer on one disk. A peer that returns with an empty disk is a new incarnation, and does not
+ * count toward a quorum in place of the old incarnation.
+ */
 final class ConfigurationOracle {
   private final Oracles.Violations violations;
   private final DiskModels disks;
   private final Set<GroupId> groups = new HashSet<>();
 
-  /** For each term, the last log index of its leader at the time of the election. */
+  /** For each term, the last index in the leader's log at the time when the leader was elected. */
   private final Map<Term, LogIndex> lastIndexAtElection = new TreeMap<>();
 
-  /** The indexes of the configurations that each term's leader has appended. */
+  /**
+   * For each term, the log indexes of the configuration entries that the leader of that term has
+   * created and sent.
+   */
   private final Map<Term, TreeSet<LogIndex>> changeIndexesByTerm = new TreeMap<>();
 
-  /** The configurations that peers have used, by the index of their entry. */
+  /** The configurations that peers have used, keyed by the log index of the configuration entry. */
   private final TreeMap<LogIndex, Set<Configuration>> usedConfigurations = new TreeMap<>();
 
   private final List<LostDisk> lostDisks = new ArrayList<>();
   private LogIndex commitIndex = LogIndex.ZERO;
 
-  /** A lost disk. Votes and acknowledgements that were sent before the loss may still count. */
+  /**
+   * The content that a peer's disk had before the disk was lost or damaged. The content is kept
+   * because the votes and acknowledgements that the peer sent before the loss may still count
+   * toward a quorum.
+   */
   private record LostDisk(PeerId peer, PersistentState disk) {}
 
   ConfigurationOracle(Oracles.Violations violations, DiskModels disks) {
@@ -51,8 +69,9 @@ final class ConfigurationOracle {
   }
 
   /**
-   * A separate implementation of the quorum rule, so that the oracle does not repeat a mistake of
-   * the production code.
+   * Returns true if the peers in {@code agreeing} are a quorum of the configuration. The quorum
+   * rule is implemented a second time here, so that the oracle does not repeat a mistake of the
+   * production code.
    */
   private static boolean isQuorum(Configuration configuration, Set<PeerId> agreeing) {
     return isMajority(configuration.voters(), agreeing)
@@ -64,8 +83,8 @@ final class ConfigurationOracle {
   }
 
   /**
-   * The peers whose votes and acknowledgements count: those whose incarnation matches {@code
-   * configuration}.
+   * Returns the subset of {@code peers} whose votes and acknowledgements count. A peer is excluded
+   * if {@code configuration} records another incarnation for it than the one on its current disk.
    */
   private Set<PeerId> countablePeers(Configuration configuration, Stream<PeerId> peers) {
     return peers
@@ -74,8 +93,8 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Records that a peer has become leader. Returns whether the peers that voted for it are a quorum
-   * of the configuration in its log.
+   * Records that a peer has become leader, and returns true if the peers that voted for it are a
+   * quorum of the configuration in its log. A vote on a disk that has since been lost also counts.
    *
    * @param grantedBy the peers that granted their vote to the leader
    */
@@ -88,7 +107,10 @@ final class ConfigurationOracle {
     return isQuorum(disk.configuration(), counting);
   }
 
-  /** Records that a peer uses this configuration, which may not be on any disk yet. */
+  /**
+   * Records that a peer has started to use this configuration. A peer uses a configuration as soon
+   * as it appends the entry, so the configuration may not be on any disk yet.
+   */
   void used(VersionedConfiguration configuration) {
     usedConfigurations
         .computeIfAbsent(configuration.version(), version -> new LinkedHashSet<>())
@@ -108,11 +130,11 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Records that an entry is committed. Returns whether a quorum of the entry's configuration, or
-   * of a later configuration, has stored the entry. A disk that stored the entry and was lost later
-   * also counts.
+   * Records that an entry is committed, and returns true if a quorum of the entry's configuration,
+   * or of a later configuration, has stored the entry. A disk that stored the entry and was lost
+   * later also counts.
    *
-   * @param holders the peers that have the entry on disk
+   * @param holders the peers that currently have the entry on disk
    */
   boolean committedByQuorum(LogPosition position, Set<PeerId> holders) {
     commitIndex = commitIndex.max(position.index());
@@ -128,7 +150,10 @@ final class ConfigurationOracle {
             });
   }
 
-  /** Whether the peers that still have all their data form a quorum of this configuration. */
+  /**
+   * Returns true if the peers that still have all their data form a quorum of the given
+   * configuration.
+   */
   boolean hasQuorum(Configuration configuration) {
     return isQuorum(
         configuration,
@@ -138,21 +163,37 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Whether every configuration that is in use, or may be used again, has lost so many disks that
-   * it has no quorum.
+   * Returns true if the group has lost so many disks that it cannot elect a leader in any
+   * configuration that is in use or may be used again.
    */
   boolean hasLostQuorumPermanently() {
     var inUse = inUse(disks.peers()).toList();
     return !inUse.isEmpty() && inUse.stream().noneMatch(this::canElect);
   }
 
-  /** A peer that has lost only its snapshot still votes. */
+  /**
+   * Returns true if the peers that are still allowed to vote form a quorum of the configuration. A
+   * peer that has lost the end of its log does not vote until it is repaired, whereas a peer that
+   * has lost only its snapshot still votes.
+   */
   private boolean canElect(Configuration configuration) {
     var complete = configuration.peers().stream().filter(peer -> !disks.of(peer).isIncomplete());
     return isQuorum(configuration, countablePeers(configuration, complete));
   }
 
-  /** Whether the group can lose the disk of {@code victim} without losing committed entries. */
+  /**
+   * Returns true if the group can lose the disk of {@code victim} without losing committed entries.
+   * This requires that:
+   *
+   * <ul>
+   *   <li>the other undamaged peers form a quorum of every configuration that is in use or may be
+   *       used again,
+   *   <li>each such configuration in which the victim is a voter records the victim's incarnation,
+   *       so that the group will notice the new disk, and
+   *   <li>the victim is not the last founding member that prevents the others from bootstrapping a
+   *       new group.
+   * </ul>
+   */
   boolean canLoseDisk(PeerId victim) {
     var remaining = disks.peers().stream().filter(peer -> !peer.equals(victim)).toList();
     return inUse(remaining)
@@ -167,7 +208,11 @@ final class ConfigurationOracle {
             || remaining.stream().anyMatch(disks::isFounderThatHadData));
   }
 
-  /** The configurations that are in use or may be used again. Some may not be on any disk yet. */
+  /**
+   * Returns the configurations that are in use or may be used again: those on the disks of {@code
+   * peers} from the commit index on, and those after the commit index that a peer has used but may
+   * not have stored yet.
+   */
   private Stream<Configuration> inUse(Collection<PeerId> peers) {
     var onDisk =
         peers.stream()
@@ -186,8 +231,9 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Checks an event that has become durable. Only one group may be founded, and each configuration
-   * must be a legal successor of the previous one.
+   * Checks a journal event that has become durable on a peer's disk. The peers may bootstrap only
+   * one group, and each configuration in a log must be a legal transition from the previous
+   * configuration.
    */
   void synced(PeerId peer, PeerEvent event) {
     if (event instanceof PeerEvent.GroupForced forced) {
@@ -218,8 +264,9 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Checks each configuration entry that the leader sends for the first time. The previous
-   * configuration and an entry of the leader's own term must both be committed.
+   * Checks each configuration entry that a leader has created and sends for the first time. The
+   * leader may start a membership change only after it has committed both the previous
+   * configuration and an entry of its own term.
    */
   void sent(AppendEntries append) {
     var changeIndexes = changeIndexesByTerm.computeIfAbsent(append.term(), term -> new TreeSet<>());

@@ -6,23 +6,36 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Counts the faults and events of simulation runs, so that a test can check which situations the
- * runs have covered.
+ * Counts the faults and events of simulated runs, so that a test can check which situations the
+ * runs have covered. For example, a test with random faults can assert that some peer has installed
+ * a snapshot.
+ *
+ * <p>{@link Simulation.Run#coverage()} returns the counts of one run, and {@link #add} sums the
+ * counts of several runs. This class is not thread-safe.
  */
 public final class Coverage {
   private final SortedMap<Kind, SortedMap<String, Long>> counts = new TreeMap<>();
 
-  /** The kind of an event. */
+  /** The category of a counted event. */
   public enum Kind {
-    /** A fault is injected. */
+    /** The simulation has injected a fault. */
     FAULT,
-    /** A peer changes its role. */
+    /** A peer has changed its role, for example from follower to candidate. */
     TRANSITION,
-    /** A snapshot is taken, sent or installed. */
+    /**
+     * A peer has taken, sent or installed a snapshot, or has sent entries that its snapshot already
+     * includes.
+     */
     SNAPSHOT,
-    /** The outcome of a request. */
+    /**
+     * A client's request has reached its final outcome. The event is named after the {@link
+     * Request.Outcome}.
+     */
     REQUEST,
-    /** A client with a session sends a request, sends it again, or receives an error. */
+    /**
+     * A client with a session has sent a command for the first time, has sent a command again, or
+     * has been answered with an error.
+     */
     SESSION
   }
 
@@ -34,18 +47,23 @@ public final class Coverage {
     counts.computeIfAbsent(kind, k -> new TreeMap<>()).merge(event, times, Long::sum);
   }
 
-  /** Adds the counts of another run. */
+  /** Adds the counts of {@code other}, which usually come from another run, to this object. */
   public void add(Coverage other) {
     other.counts.forEach(
         (kind, counted) -> counted.forEach((event, times) -> count(kind, event, times)));
   }
 
-  /** How often each event of this kind occurred. */
+  /**
+   * Returns how often each event of the given kind has occurred, keyed by the name of the event.
+   */
   public SortedMap<String, Long> of(Kind kind) {
     return Collections.unmodifiableSortedMap(counts.getOrDefault(kind, new TreeMap<>()));
   }
 
-  /** One line with the number of faults and the number of distinct role transitions. */
+  /**
+   * Returns a one-line summary with the number of injected faults and the number of distinct role
+   * transitions.
+   */
   public String summary() {
     var faults = of(Kind.FAULT).values().stream().mapToLong(Long::longValue).sum();
     return faults + " faults, " + of(Kind.TRANSITION).size() + " kinds of transitions";
@@ -61,7 +79,7 @@ public final class Coverage {
     return counts.hashCode();
   }
 
-  /** One line for each kind. */
+  /** Returns all counts as text, with one line for each kind of event that has occurred. */
   @Override
   public String toString() {
     return counts.entrySet().stream()

@@ -7,8 +7,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Removes two sources of nondeterminism in the JDK from simulations: {@code ThreadLocalRandom},
- * from which actors get their uids, and the default pool of {@code CompletableFuture}.
+ * Removes two sources of nondeterminism in the JDK, which would otherwise prevent a simulated run
+ * from being replayed with its seed.
+ *
+ * <p>The first source is {@code ThreadLocalRandom}, from which Pekko draws the uids of actors. The
+ * second is the default pool of {@code CompletableFuture}, which would run callbacks on threads
+ * outside the simulation. This class changes both through {@code sun.misc.Unsafe}.
  */
 final class DeterministicJdk {
   private static final Object UNSAFE = unsafe();
@@ -21,18 +25,22 @@ final class DeterministicJdk {
 
   private DeterministicJdk() {}
 
-  /** Sets the seed of this thread's {@code ThreadLocalRandom}. */
+  /** Sets the seed of the current thread's {@code ThreadLocalRandom}. */
   static void seedThreadLocalRandom(long seed) {
-    ThreadLocalRandom.current(); // The first call would overwrite the seed that is set below.
+    // Initialize the generator now, because its first use would otherwise overwrite the seed that
+    // is set below.
+    ThreadLocalRandom.current();
     callUnsafe("putLong", Thread.currentThread(), SEED_OFFSET, seed);
   }
 
   /**
    * Replaces the default pool of {@code CompletableFuture}, so that a task that a simulated node
-   * submits runs on that node. All other tasks still run on the original pool.
+   * submits runs on that node, in the simulation's event loop. All other tasks still run on the
+   * original pool.
    */
   private static void routeAsyncPool() {
-    CompletableFuture.completedFuture(null); // Initializes the class.
+    // Initialize CompletableFuture before its static field is read.
+    CompletableFuture.completedFuture(null);
     var field = field(CompletableFuture.class, "ASYNC_POOL");
     var base = callUnsafe("staticFieldBase", field);
     var offset = (long) callUnsafe("staticFieldOffset", field);

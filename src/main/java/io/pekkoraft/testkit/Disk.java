@@ -19,13 +19,22 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * The simulated disk of a peer. Its content survives restarts of the peer's process. Journal writes
- * are atomic: after a crash or a power loss, a write is either complete or missing.
+ * The simulated disk of a peer, into which a test can inject faults. Obtain it from {@link
+ * Cluster#disk}.
+ *
+ * <p>The disk holds the peer's snapshots and its journal, which stores the term, the vote and the
+ * log. The content survives restarts of the peer's process. Journal writes are atomic: after a
+ * crash or a power loss, a write is either complete or missing.
+ *
+ * <p>All durations are in virtual time. Only the test's thread may use this class.
  */
 public final class Disk {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  /** The longest duration of a file operation, as a multiple of the longest sync. */
+  /**
+   * The maximum duration of a blocking file operation, as a multiple of the maximum duration of a
+   * sync.
+   */
   private static final int FILE_OPERATION_LATENCY_FACTOR = 5;
 
   private final World world;
@@ -43,7 +52,10 @@ public final class Disk {
   private Node nodeWithFailedWrite;
   private Store store;
 
-  /** The records of each synced write, including those that were deleted later. */
+  /**
+   * The records of each synced write, oldest first, including records that the peer has since
+   * deleted. {@link #loseEnd} rebuilds an earlier state of the journal from this list.
+   */
   private final List<List<Record>> history = new ArrayList<>();
 
   private long detectedLosses;
@@ -95,7 +107,8 @@ public final class Disk {
     }
 
     /**
-     * Deserializes the event. The result is cached, because the journal is replayed at each boot.
+     * Returns the deserialized event. The result is cached, because the journal is replayed each
+     * time the peer starts.
      */
     Object read(Serialization serialization) {
       if (deserialized == null) {
@@ -106,7 +119,10 @@ public final class Disk {
     }
   }
 
-  /** Records that are synced together. */
+  /**
+   * One atomic journal write: the records that are synced together, and the callback that receives
+   * the result.
+   */
   private record Write(List<Record> records, WriteCallback callback) {}
 
   interface WriteCallback {
@@ -116,15 +132,15 @@ public final class Disk {
   }
 
   /**
-   * The latency and reliability of a disk.
+   * The latency and reliability of a simulated disk.
    *
-   * @param minNanos the shortest duration of a sync
-   * @param maxNanos the longest duration of a sync; above {@code minNanos}
-   * @param failureProbability the probability that a write fails; a failed write may still have
+   * @param minNanos the minimum duration of a sync
+   * @param maxNanos the maximum duration of a sync, which must be greater than {@code minNanos}
+   * @param failureProbability the probability that a write fails. A failed write may still have
    *     reached the disk
    */
   record Conditions(long minNanos, long maxNanos, double failureProbability) {
-    /** A sync takes 0.1 to 1 ms, and no write fails. */
+    /** The default conditions, in which a sync takes 0.1 to 1 ms and no write fails. */
     static final Conditions FAST = new Conditions(NANOS_PER_MILLI / 10, NANOS_PER_MILLI, 0);
 
     Conditions withMinLatency(Duration latency) {
@@ -141,7 +157,10 @@ public final class Disk {
   }
 
   /**
-   * @param oracles empty for a disk with the journals of several groups
+   * Creates an empty disk.
+   *
+   * @param oracles the checkers to which the disk reports its synced writes, or empty for a disk
+   *     that holds the journals of several groups
    */
   Disk(World world, PeerId peer, Optional<Oracles> oracles) {
     this.peer = peer;
@@ -156,27 +175,32 @@ public final class Disk {
   }
 
   /**
-   * Stalls the disk for {@code duration}: no write completes, not even one that is already in
-   * progress.
+   * Stalls the disk for {@code duration}. During that time no write completes, not even a write
+   * that is already in progress.
    */
   public void stall(Duration duration) {
     stalledUntilNanos = Math.max(stalledUntilNanos, world.now() + duration.toNanos());
     busyUntilNanos = Math.max(busyUntilNanos, stalledUntilNanos);
   }
 
-  /** Simulates a full disk for {@code duration}, so that all writes fail. */
+  /** Simulates a full disk for {@code duration}. During that time all writes fail. */
   public void fill(Duration duration) {
     fullUntilNanos = Math.max(fullUntilNanos, world.now() + duration.toNanos());
   }
 
-  /** Data that a state machine keeps on this disk, beside the journal and the snapshots. */
+  /**
+   * The data that an on-disk state machine keeps on this disk, in addition to the peer's journal
+   * and snapshots. The disk notifies the store of a power loss and of the end of all faults.
+   */
   interface Store {
     void losePower();
 
     void endFaults();
   }
 
-  /** The store on this disk, which the first call creates. */
+  /**
+   * Returns the {@link Store} on this disk. The first call creates the store with {@code create}.
+   */
   Store store(BiFunction<World, SplittableRandom, Store> create) {
     if (store == null) {
       store = create.apply(world, random);
@@ -184,9 +208,15 @@ public final class Disk {
     return store;
   }
 
-  /** Decides whether an operation of the store fails. The node may then stop. */
+  /**
+   * Decides at random whether an operation of the {@link Store} fails. A failure is recorded, so
+   * that the run does not fail if the peer on {@code node} stops because of it.
+   *
+   * @param certainly true to make the operation fail regardless of the failure probability
+   */
   boolean storeFails(Node node, boolean certainly) {
-    // A command causes several operations of the store for each write to the journal.
+    // Use a lower probability than for the journal, because a command causes several store
+    // operations for each journal write.
     var fails = certainly || random.nextDouble() < conditions.failureProbability() / 4;
     if (fails) {
       nodeWithFailedWrite = node;
@@ -202,7 +232,10 @@ public final class Disk {
     return snapshots;
   }
 
-  /** Ends all faults. If a stall has already begun, writes may still wait until its planned end. */
+  /**
+   * Clears all injected faults. If a stall has already begun, writes may still be delayed until the
+   * time at which the stall was due to expire.
+   */
   void recover() {
     conditions = Conditions.FAST;
     stalledUntilNanos = 0;
@@ -228,7 +261,9 @@ public final class Disk {
     return Collections.unmodifiableList(synced.getOrDefault(persistenceId, List.of()));
   }
 
-  /** Adds an event, as an operator's tool does while the peer does not run. */
+  /**
+   * Appends an event directly to the journal, as an operator's tool does while the peer is stopped.
+   */
   void add(PeerEvent event, Serialization serialization) {
     var records = synced.lastEntry().getValue();
     var last = records.get(records.size() - 1);
@@ -238,7 +273,7 @@ public final class Disk {
     oracles.ifPresent(checks -> checks.synced(peer, event));
   }
 
-  /** Creates the journal of a peer that has never run, as a restore does. */
+  /** Creates the journal of a peer that has never run, as a restore from a backup does. */
   void addJournal(String persistenceId, List<PeerEvent> events, Serialization serialization) {
     var records = new ArrayList<Record>();
     for (var event : events) {
@@ -282,7 +317,10 @@ public final class Disk {
     return identity;
   }
 
-  /** Frees the heap of deleted records, in a run that never calls {@link #loseEnd}. */
+  /**
+   * Discards the history of writes, to free the memory of deleted records. Call this method only in
+   * a run that never calls {@link #loseEnd}, which needs the history.
+   */
   void forgetHistory() {
     history.clear();
   }
@@ -348,15 +386,21 @@ public final class Disk {
     }
   }
 
-  /** A compaction repeats the record of the last repair, which says nothing about a later loss. */
+  /**
+   * Returns true if the event is a {@code Completeness} event that describes the journal as it was
+   * before the most recently detected loss. A compaction repeats the last such event. The oracles
+   * must not see the repetition, because it could make them treat the peer as repaired after the
+   * newer loss.
+   */
   private boolean isFromBeforeLoss(Object event) {
     return event instanceof PeerEvent.Completeness recorded
         && recorded.journalLoss() != detectedLosses;
   }
 
   /**
-   * Runs {@code then} after the latency of a read. Writes that a killed process left in the
-   * operating system's cache are synced first, as the production journal does during recovery.
+   * Runs {@code then} after the simulated latency of a read, unless the node has been killed by
+   * then. Writes that a killed process left in the operating system's cache are synced first, as
+   * the production journal does during recovery.
    */
   void afterReadLatency(Node node, Runnable then) {
     world.after(
@@ -370,8 +414,8 @@ public final class Disk {
   }
 
   /**
-   * Runs blocking file operations after a delay that simulates their duration. In production they
-   * block a separate thread, so the node's actors continue meanwhile.
+   * Runs blocking file operations after a delay that simulates their duration. The node's actors
+   * continue during the delay, because in production these operations block a separate thread.
    */
   void runBlocking(Node node, Runnable work) {
     var latencyNanos =
@@ -386,13 +430,15 @@ public final class Disk {
         .getOrDefault(persistenceId, new ArrayList<>())
         .removeIf(r -> r.sequenceNr() <= sequenceNr);
     if (records(persistenceId).isEmpty()) {
-      // The peer was deleted, and its id may be used again.
+      // An empty journal means that the peer was deleted. Forget its writes, because a new peer may
+      // use the same persistence id.
       history.removeIf(write -> write.get(0).persistenceId().equals(persistenceId));
     }
   }
 
   /**
-   * Simulates a kill of the process: the operating system keeps a prefix of the writes in progress.
+   * Simulates the effect on the disk of killing the process. A random prefix of the writes in
+   * progress survives in the operating system's cache, and the rest is lost.
    *
    * @return the number of lost writes
    */
@@ -405,7 +451,8 @@ public final class Disk {
   }
 
   /**
-   * Simulates a power loss: the disk keeps a prefix of the writes that were not synced.
+   * Simulates a power loss. A random prefix of the writes that were not yet synced reaches the
+   * disk, and the rest is lost.
    *
    * @return the number of lost writes
    */
@@ -423,8 +470,9 @@ public final class Disk {
   }
 
   /**
-   * Drops up to {@code writes} synced writes from the end of the journal, and undoes the deletions
-   * of events. The writes with which the peer has joined its group remain.
+   * Reverts the journal to an earlier state: drops up to {@code writes} synced writes from its end,
+   * and restores the events that the peer has deleted. The writes with which the peer was created
+   * and joined its group are never dropped.
    */
   void loseEnd(int writes) {
     for (var i = 0;

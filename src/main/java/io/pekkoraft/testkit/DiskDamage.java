@@ -7,7 +7,14 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
-/** Destroys the end of a random peer's log, or its snapshots, in one of three runs. */
+/**
+ * A fault injector that {@link Chaos} uses to destroy part of the data on a random peer's disk:
+ * either the end of the log or all snapshots. The peer is then restarted and must be repaired by
+ * its group.
+ *
+ * <p>The injector is active in about one third of the runs. It damages a disk only if the {@code
+ * canLoseData} predicate confirms that the group can tolerate the loss.
+ */
 final class DiskDamage {
   private static final String LOST_END_OF_LOG = "LOST_END_OF_LOG";
   private static final String LOST_SNAPSHOT = "LOST_SNAPSHOT";
@@ -39,7 +46,7 @@ final class DiskDamage {
       cluster.coverage().count(Coverage.Kind.FAULT, LOST_END_OF_LOG);
       cluster.loseEndOfLog(victim, 1 << random.nextInt(8));
     }
-    // After a short downtime, messages from before the loss are still in flight.
+    // Restart the peer soon, so that messages from before the loss may still be in flight.
     cluster.later(Duration.ofMillis(1L << random.nextInt(10)), () -> cluster.start(victim));
   }
 }

@@ -18,8 +18,9 @@ import scala.concurrent.Promise;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * A Pekko Persistence journal on a {@link Disk}. Events are serialized by their production
- * serializers.
+ * The Pekko Persistence journal plugin of a simulated node, which stores the peer's events on the
+ * node's simulated {@link Disk}. Events are serialized by their production serializers, so that a
+ * simulated run also tests the stored format.
  */
 final class DiskJournal extends AsyncWriteJournal {
   private final Node node =

@@ -10,8 +10,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The oracles' model of each peer's persistent state, derived from the store events that the peer
- * has synced.
+ * The model that the {@link Oracles} keep of each peer's disk. A peer's {@link PersistentState} is
+ * derived from the journal events that the peer has synced, so the oracles can compare what a peer
+ * sends with what it has made durable.
+ *
+ * <p>The <em>founding members</em> are the peers of the initial configuration, which bootstrap the
+ * group.
  */
 final class DiskModels {
   private final Configuration founders;
@@ -32,13 +36,19 @@ final class DiskModels {
     return states.keySet();
   }
 
-  /** Records that a peer has lost its disk, and gives the peer an empty one. */
+  /**
+   * Records that a peer has lost its disk, and replaces the peer's model with that of an empty
+   * disk.
+   */
   void lost(PeerId peer) {
     peersWithLostDisk.add(peer);
     states.put(peer, PersistentState.ofEmptyDisk());
   }
 
-  /** Records that a peer's journal has only these events left. */
+  /**
+   * Records that a peer has lost the end of its journal, so that only {@code events} remain. The
+   * peer counts as incomplete until it has been repaired.
+   */
   void shortened(PeerId peer, List<Object> events) {
     var state = new PersistentState(founders);
     events.stream()
@@ -53,7 +63,10 @@ final class DiskModels {
     snapshots.put(peer, files);
   }
 
-  /** Whether the peer has lost data and is not repaired yet. */
+  /**
+   * Returns true if the peer has lost the end of its log or its snapshot, and has not been repaired
+   * yet.
+   */
   boolean isDamaged(PeerId peer) {
     return of(peer).isDamaged(snapshots.get(peer));
   }
@@ -63,16 +76,17 @@ final class DiskModels {
   }
 
   /**
-   * Whether this peer is a founder whose disk belongs to the group. Such a peer prevents the other
-   * founders from founding a new group if they lose their disks.
+   * Returns true if the peer is a founding member whose disk belongs to the group. Such a peer
+   * prevents the other founding members from bootstrapping a new group if they lose their disks.
    */
   boolean isFounderWithData(PeerId peer) {
     return founders.contains(peer) && of(peer).hasGroup();
   }
 
   /**
-   * Whether this peer is a founder that has the group's data, or has recorded an incarnation
-   * mismatch after it lost that data.
+   * Returns true if the peer is a founding member that either has the group's data, or has lost
+   * that data and recorded an incarnation mismatch. A peer records a mismatch when the group
+   * reports that it knows the peer with a different disk.
    */
   boolean isFounderThatHadData(PeerId peer) {
     return isFounderWithData(peer) || founders.contains(peer) && of(peer).hasIncarnationMismatch();

@@ -15,8 +15,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Checks the rules of elections (§5.2): a term has at most one leader, a peer casts at most one
- * vote in a term, and a leader has the votes of a quorum.
+ * Checks the rules of elections (§5.2) during a simulated run: a term has at most one leader, a
+ * peer casts at most one vote in a term, a vote is durable before it is sent, and a leader has the
+ * votes of a quorum. It is one of the {@link Oracles}, the checkers that observe a run and fail it
+ * when a rule is violated.
  */
 final class ElectionOracle {
   private final Oracles.Violations violations;
@@ -25,12 +27,15 @@ final class ElectionOracle {
   private final TreeMap<Term, PeerId> leaders = new TreeMap<>();
   private final Map<VoterInTerm, PeerId> votes = new HashMap<>();
 
-  /** The newest term in which each peer has sent a vote, an acknowledgement or entries. */
+  /**
+   * For each peer, the newest term in which the peer has requested or granted a vote, sent {@code
+   * AppendEntries}, or acknowledged entries.
+   */
   private final Map<PeerId, Term> newestSentTerm = new TreeMap<>();
 
   /**
-   * Identifies a vote by the voter's disk instead of its id, because a voter that has lost its disk
-   * may vote again.
+   * The key under which a vote is recorded. The voter is identified by its disk instead of its id,
+   * because a peer that has lost its disk may vote again in the same term.
    */
   private record VoterInTerm(PersistentState disk, Term term) {}
 
@@ -41,17 +46,20 @@ final class ElectionOracle {
     this.configurations = configurations;
   }
 
-  /** The leader of the newest term that has had a leader. */
+  /**
+   * Returns the leader of the newest term that has had a leader, or empty if no leader has been
+   * elected yet.
+   */
   Optional<PeerId> lastLeader() {
     return Optional.ofNullable(leaders.lastEntry()).map(Map.Entry::getValue);
   }
 
-  /** The newest term that has had a leader. */
+  /** Returns the newest term that has had a leader, or term 0 if no leader has been elected yet. */
   Term newestTerm() {
     return leaders.isEmpty() ? Term.ZERO : leaders.lastKey();
   }
 
-  /** The number of terms that have had a leader. */
+  /** Returns the number of terms that have had a leader. */
   int termsWithLeader() {
     return leaders.size();
   }

@@ -31,29 +31,32 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Checks that a new version of an application reads the data that the previous version wrote, and
- * computes the same states. Record samples once for each release, keep the files with the tests,
- * and replay them in each build:
+ * Checks that a new release of an application can read the data that an earlier release wrote, and
+ * computes the same states from it. Otherwise an upgraded peer could fail to read its own log, or
+ * could diverge from the peers that still run the earlier release.
+ *
+ * <p>Record sample commands once for each release, keep the files with the tests, and replay them
+ * whenever the tests run:
  *
  * <pre>{@code
  * Evolution.of(new Counter()).record(Path.of("src/test/evolution/1.0"), new Add(1), new Add(2));
  * Evolution.of(new Counter()).replay(Path.of("src/test/evolution/1.0"));
  * }</pre>
  *
- * <p>{@link #record} writes two files for each sample. One contains the command in the format of
- * the log. The other contains the state after that command in the format of a snapshot. A third
- * lists the timers and published values of the command, if it has any.
+ * <p>{@link #record} writes two files for each sample. The first contains the command in the format
+ * of the log. The second contains the state after that command in the format of a snapshot. If the
+ * command starts or cancels timers or publishes values, a third file lists them.
  *
- * <p>The samples are recorded with the machine's {@linkplain StateMachine#version() version} in
- * effect, and replayed with that same version. So a new release may change its rules only for a
- * higher {@link CommandContext#version()}.
+ * <p>The samples are recorded with the state machine's {@linkplain StateMachine#version() version}
+ * in effect, and are replayed with that same version. A new release may therefore change the
+ * behavior of a command only for a higher {@link CommandContext#version()}.
  *
- * @param <State> the state of the state machine
+ * @param <State> the type of the state machine's state
  */
 public final class Evolution<State> {
   /**
-   * The context of every command. Recording and replay must use the same context, because a handler
-   * may compute the state from the log index or the term.
+   * The context that is passed to the handler for every command. Recording and replay must use the
+   * same context, because a handler may compute the state from the log index or the term.
    */
   private static final CommandContext CONTEXT = CommandContext.of(LogIndex.of(1), Term.of(1));
 
@@ -62,7 +65,10 @@ public final class Evolution<State> {
   private static final String MESSAGE_SUFFIX = ".message";
   private static final String EFFECTS_SUFFIX = ".effects";
 
-  /** Has the version of the recordings, unless it is 1. */
+  /**
+   * The name of the file that holds the state machine version with which the samples were recorded.
+   * The file is not written for version 1.
+   */
   private static final String VERSION_FILE = "version";
 
   private final Config config;
@@ -73,7 +79,10 @@ public final class Evolution<State> {
     this.machine = machine;
   }
 
-  /** Creates a check of the commands, states and snapshots of a state machine. */
+  /**
+   * Creates a compatibility check for the commands, states and snapshots of a state machine. The
+   * check uses the serializers that are configured in {@code application.conf}.
+   */
   public static <State> Evolution<State> of(StateMachine<State> machine) {
     return new Evolution<>(ConfigFactory.load(), machine);
   }
@@ -83,19 +92,21 @@ public final class Evolution<State> {
   }
 
   /**
-   * Returns a copy that uses the serializers of {@code config} instead of {@code application.conf}.
+   * Returns a copy of this check that uses the serializers configured in {@code config} instead of
+   * those in {@code application.conf}.
    */
   public Evolution<State> withConfig(Config config) {
     return new Evolution<>(config, machine);
   }
 
   /**
-   * Applies the commands one after the other, and writes each of them and the state after it to
-   * files. Choose commands that together cover every type and every field of the commands and the
-   * state.
+   * Applies the commands in order, starting from the empty state, and writes each command and the
+   * resulting state to files. Choose commands that together cover every type and every field of the
+   * commands and the state.
    *
-   * @param directory the directory of this release; created if it does not exist
-   * @throws IllegalStateException if the directory has recorded commands already
+   * @param directory the directory for the recordings of this release, which is created if it does
+   *     not exist
+   * @throws IllegalStateException if the directory already contains recorded commands
    */
   public void record(Path directory, Command<?>... commands) {
     requireNoRecordings(directory, INPUT_SUFFIX);
@@ -125,11 +136,12 @@ public final class Evolution<State> {
   }
 
   /**
-   * Records samples of the messages that nodes of different versions exchange during an upgrade:
-   * queries and results. {@link #replay} checks that they can still be read.
+   * Records samples of queries and results, which nodes that run different releases exchange during
+   * a rolling upgrade. {@link #replay} checks that the samples can still be deserialized.
    *
-   * @param directory the directory of this release; created if it does not exist
-   * @throws IllegalStateException if the directory has recorded messages already
+   * @param directory the directory for the recordings of this release, which is created if it does
+   *     not exist
+   * @throws IllegalStateException if the directory already contains recorded messages
    */
   public void recordMessages(Path directory, Object... messages) {
     requireNoRecordings(directory, MESSAGE_SUFFIX);
@@ -146,11 +158,13 @@ public final class Evolution<State> {
   }
 
   /**
-   * Reads all recorded files. Applies each command to the state that was recorded before it, and
-   * compares the result with the state that was recorded after it.
+   * Checks the current release against the recordings in {@code directory}. Each recorded command
+   * is applied to the state that was recorded before it. The resulting state, timers and published
+   * values must match the recording. Recorded queries and results must be readable.
    *
-   * @throws AssertionError if nothing was recorded, a file can't be read, a command can't be
-   *     applied, or the state is not the recorded one; the message names each file and the reason
+   * @throws AssertionError if nothing was recorded, the state machine does not implement the
+   *     recorded version, a file cannot be read, a command cannot be applied, or the outcome of a
+   *     command differs from the recording. The message names each incompatible file and the reason
    */
   public void replay(Path directory) {
     var files = files(directory);
@@ -224,8 +238,8 @@ public final class Evolution<State> {
     }
 
     /**
-     * Replays one input file. Returns the state that was recorded after the input, or null if that
-     * state can't be read.
+     * Replays the recorded command in {@code file}. Returns the state that was recorded after the
+     * command, or null if that state cannot be read.
      */
     private State replayInput(Path file, State before) {
       var stateFile = sibling(file, STATE_SUFFIX);
@@ -317,7 +331,7 @@ public final class Evolution<State> {
     write(file, Bytes.wrap((text + "\n").getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** The lines of a file; none if it does not exist. */
+  /** Returns the lines of a file, or an empty list if the file does not exist. */
   private static List<String> linesOf(Path file) {
     try {
       return Files.exists(file) ? Files.readAllLines(file) : List.of();

@@ -12,12 +12,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Ends all faults after a simulated run, and checks that the peers converge and that the replies to
- * clients match the applied commands. If so many disks are lost that the group has no quorum, it
- * checks only that no peer becomes leader.
+ * The check that {@link Simulation} runs after the body of each test. It clears all injected
+ * faults, and then verifies that the peers converge on the same state and that the replies to the
+ * clients match the applied commands. For example, the check fails if a command was acknowledged
+ * but is missing from the final state.
+ *
+ * <p>If so many disks are lost that the group has no quorum, the check verifies only that no peer
+ * becomes leader.
  */
 final class FinalCheck {
-  /** Timers with a longer delay are only counted, because each virtual second takes time. */
+  /**
+   * The longest delay of a state machine timer for which the check waits until the timer fires.
+   * Timers with a longer delay are only counted, because simulating each virtual second costs real
+   * time.
+   */
   private static final Duration AWAITED_DELAY = Duration.ofSeconds(10);
 
   private final Cluster cluster;
@@ -68,7 +76,10 @@ final class FinalCheck {
     return pending.stream().filter(timer -> !skipped.contains(timer.id())).toList();
   }
 
-  /** Checks that no peer has lost a timer that is still to fire, or keeps one that has ended. */
+  /**
+   * Checks, by comparing the number of pending timers with the oracle's, that no peer has lost a
+   * pending timer or still holds a timer that has fired or was canceled.
+   */
   private void requireSamePendingTimers() {
     for (var id : cluster.runningMembers()) {
       var status =
@@ -93,8 +104,9 @@ final class FinalCheck {
   }
 
   /**
-   * Checks a peer that reports an incarnation mismatch. The peer must have lost its disk, must not
-   * lead, and must have applied a prefix of the leader's commands.
+   * Checks a peer if it reports an incarnation mismatch, which means that the group knows the peer
+   * with a different disk. Such a peer must really have lost its disk, must not be the leader, and
+   * must have applied a prefix of the leader's commands.
    */
   private void checkIncarnationMismatch(PeerId id) {
     var status = cluster.status(id).filter(RaftStatus::incarnationMismatch);
@@ -122,10 +134,12 @@ final class FinalCheck {
   }
 
   /**
-   * Whether all running members have the same last index, and have committed and applied their
-   * whole log. Equal applied indexes are not enough: until a new leader commits an entry of its own
-   * term, it is possible that no member has applied the last acknowledged entry. While a timer is
-   * pending, the log may never stop growing.
+   * Returns true if the group has a leader, no running member still reports a data loss, and all
+   * running members have the same last index and have committed and applied their whole log.
+   *
+   * <p>Equal applied indexes would not be enough: until a new leader commits an entry of its own
+   * term, it is possible that no member has applied the last acknowledged entry. The logs are not
+   * compared while a state machine timer is pending, because they may then never stop growing.
    */
   private boolean isSettled() {
     var members = cluster.runningMembers();
@@ -145,8 +159,9 @@ final class FinalCheck {
   }
 
   /**
-   * Checks that each acknowledged command was applied. A command that was proposed only once must
-   * have been applied at most once, and not at all if it was refused.
+   * Checks that each acknowledged command was applied. A command that was proposed only once, and
+   * was not also fired by a timer, must have been applied at most once, and not at all if it was
+   * rejected.
    */
   private void requireRepliesMatchState() {
     var proposals = cluster.requests().stream().filter(r -> !r.isRead()).toList();

@@ -12,7 +12,10 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * A simulated client process that sends requests through the production {@link RaftGroup}, which
- * finds the leader.
+ * finds the leader. Create it with {@link Cluster#newGroupClient}. Its requests and their replies
+ * travel over the simulated network, so they can be lost or delayed.
+ *
+ * <p>Only the test's thread may use this class.
  */
 public final class GroupClient {
   private final SimulatedClient.Shared shared;
@@ -34,13 +37,19 @@ public final class GroupClient {
             RaftSettings.create(shared.settings().config()));
   }
 
-  /** Sends a command and does not wait. */
+  /**
+   * Sends a command without waiting for the reply. The returned request shows the outcome as
+   * virtual time advances.
+   */
   public <R> Request<R> propose(Command<R> command) {
     var call = shared.history().called(node.peer(), command);
     return ask(new Request<>(command, node, call), group -> group.propose(command));
   }
 
-  /** Sends a linearizable query and does not wait. */
+  /**
+   * Sends a linearizable query without waiting for the reply. The returned request shows the
+   * outcome as virtual time advances.
+   */
   public <R> Request<R> read(Query<R> query) {
     var call = shared.history().called(node.peer(), query);
     return ask(new Request<>(query, node, call), group -> group.read(query));
@@ -68,16 +77,17 @@ public final class GroupClient {
       request.answered(failure == null ? StatusReply.success(result) : StatusReply.error(failure));
       shared.trace().record(shared.world().now(), node, 0, request::toString);
     } catch (AssertionError e) {
-      shared.world().fail(e); // The future would swallow an error thrown here.
+      // Fail the run explicitly, because the future would swallow an error that is thrown here.
+      shared.world().fail(e);
     }
   }
 
-  /** The number of unanswered requests. */
+  /** Returns the number of this client's requests that have not been answered. */
   int pending() {
     return pending;
   }
 
-  /** Crashes the process, so that the replies to its requests are lost. */
+  /** Kills the client's process, so that the replies to its pending requests are lost. */
   void crash() {
     node.kill();
   }

@@ -25,8 +25,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks logs (§5.3, §5.4): Log Matching holds, leaders have all committed entries, and a peer
+ * Checks the rules of log replication (§5.3, §5.4) during a simulated run: Log Matching holds, a
+ * leader has all committed entries, a committed entry is on the disks of a quorum, and a peer
  * acknowledges only entries that are on its disk.
+ *
+ * <p>It is one of the {@link Oracles}, the checkers that observe a run and fail it when a rule is
+ * violated. It observes the messages that the peers send and the journal events that they sync. A
+ * <em>position</em> is the term and index of a log entry.
  */
 final class LogOracle {
   private final Oracles.Violations violations;
@@ -41,7 +46,7 @@ final class LogOracle {
   private final Set<LogEntry> entriesForMachine = new HashSet<>();
 
   /**
-   * The terms of a committed entry and of its commit.
+   * What this oracle has recorded about a committed entry.
    *
    * @param term the term of the entry
    * @param committedInTerm the newest term that had a leader when this oracle first saw that the
@@ -49,7 +54,10 @@ final class LogOracle {
    */
   private record Committed(Term term, Term committedInTerm) {}
 
-  /** An entry on a disk, and the term of the entry before it. */
+  /**
+   * An entry that a peer has written to its disk, together with the term of the preceding entry in
+   * that peer's log.
+   */
   private record Written(LogEntry entry, Term previousTerm) {}
 
   LogOracle(
@@ -63,17 +71,24 @@ final class LogOracle {
     this.elections = elections;
   }
 
-  /** The entry at this position, if any peer has ever written it to its disk. */
+  /**
+   * Returns the entry at the given position, or empty if no peer has ever written such an entry to
+   * its disk.
+   */
   Optional<LogEntry> entryAt(LogPosition position) {
     return Optional.ofNullable(written.get(position)).map(Written::entry);
   }
 
-  /** The number of entries that leaders have written for the timers and the version. */
+  /**
+   * Returns the number of entries that leaders have appended on behalf of the state machine: to
+   * fire its timers, to record the elapsed time for them, or to raise its version. {@link Oracles}
+   * adds this number to its limit on the length of a log.
+   */
   long entriesForMachine() {
     return entriesForMachine.size();
   }
 
-  /** The timers whose entry an operator has asked to skip. */
+  /** Returns the timers whose firing entry an operator has asked to skip. */
   Set<TimerEntry> skippedTimers() {
     var skipped =
         written.values().stream()
@@ -89,7 +104,7 @@ final class LogOracle {
         .collect(toSet());
   }
 
-  // Messages.
+  // Checks of the messages that peers send.
 
   void sent(PeerMessage message) {
     if (message instanceof AppendEntries append) {
@@ -107,9 +122,9 @@ final class LogOracle {
   }
 
   /**
-   * Checks that a leader's log has all entries that were committed before its election (§5.4.3).
-   * Also records the positions that the leader sends, and records the entry at its commit index as
-   * committed.
+   * Checks that the positions in a leader's request agree with all entries that were committed
+   * before the leader's election (§5.4.3). Also records these positions, and records the entry at
+   * the leader's commit index as committed.
    */
   private void checkAndRecordPositions(AppendEntries append) {
     checkAndRecordPosition(append, append.previous());
@@ -138,7 +153,7 @@ final class LogOracle {
     logOf(append.term()).put(position.index(), position);
   }
 
-  /** The positions that the leader of a term has sent, by index. */
+  /** Returns the positions that the leader of the given term has sent, keyed by index. */
   private Map<LogIndex, LogPosition> logOf(Term term) {
     return leaderLogs.computeIfAbsent(term, t -> new HashMap<>());
   }
@@ -177,7 +192,7 @@ final class LogOracle {
         disk.lastIndex());
   }
 
-  // Disks.
+  // Checks of the journal events that peers sync to their disks.
 
   void synced(PeerId peer, PeerEvent event) {
     var disk = disks.of(peer);
@@ -203,9 +218,9 @@ final class LogOracle {
   }
 
   /**
-   * Checks that a peer truncates no committed entry. An entry that was committed in a term newer
-   * than the peer's is exempt, because the peer may still follow an older leader that lacks the
-   * entry.
+   * Checks that a peer does not truncate a committed entry. An entry that was committed in a term
+   * newer than the peer's term is exempt, because the peer may still follow an older leader that
+   * does not have the entry.
    */
   private void requireNotCommitted(PeerId peer, PersistentState disk, LogIndex first) {
     for (var index = first; disk.lastIndex().isAtLeast(index); index = index.next()) {
@@ -246,7 +261,12 @@ final class LogOracle {
     }
   }
 
-  /** A leader needs one entry for each timer and version, and one stamp in each second. */
+  /**
+   * Counts the entry toward {@link #entriesForMachine()} if it is a timer, version or clock entry.
+   * A leader needs only one entry for each timer firing and version change, and one clock entry per
+   * second of elapsed time. Additional entries are not counted, so that they do not raise the limit
+   * on the length of a log.
+   */
   private void countIfForMachine(LogEntry entry) {
     if (entry.kind() == LogEntry.Kind.TIMER || entry.kind() == LogEntry.Kind.VERSION) {
       entriesForMachine.add(entry.withStamp(null));

@@ -16,19 +16,26 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Checks that a history is linearizable in the order of the log.
+ * Checks that the history of the clients' requests in a simulated run is linearizable, using the
+ * order of the log as the linearization. It implements {@link Simulation#linearizable()}.
  *
- * <p>A search among all orders can't call a handler that uses its index, its timestamp or timers,
- * because the clients see none of them. But the simulator knows which commands were applied, with
- * which context, and when. So it only has to verify that order:
+ * <p>A general linearizability checker searches among all possible orders. It cannot call a command
+ * handler that uses its log index, its timestamp or timers, because the clients do not see these
+ * inputs. The simulator, however, records which commands were applied, with which context, and when
+ * (see {@link ReplayedLog}). This class therefore only has to verify that one order:
  *
  * <ol>
- *   <li>Each acknowledged command took effect between its call and its return, with its result.
- *   <li>Each other command that took effect comes from a timer, or from an earlier call whose
- *       outcome is unknown.
- *   <li>Each read gives the result of a state that existed at its return, and is at least as new as
- *       the states of all operations that had returned before its call.
+ *   <li>Each acknowledged command took effect between its call and its return, with the result that
+ *       the client received.
+ *   <li>Each other command that took effect was fired by a timer, or comes from an earlier call
+ *       whose outcome is unknown.
+ *   <li>Each read returned the result of a state that existed when the read returned, and that is
+ *       at least as new as the states of all operations that had returned before the read was
+ *       called.
  * </ol>
+ *
+ * <p>An <em>operation</em> is one request in the clients' history. A <em>step</em> is one command
+ * that took effect in the log.
  */
 final class LogOrderCheck {
   private static final int MAX_LISTED_COMMANDS = 10;
@@ -36,13 +43,19 @@ final class LogOrderCheck {
   private final ReplayedLog log;
   private final Function<Object, ?> keyOf;
 
-  /** The steps of clients' commands that no operation explains yet, in the order of the log. */
+  /**
+   * For each client command, the steps that have not yet been matched to an operation of the
+   * history, in log order.
+   */
   private final Map<Object, List<Step>> unexplained = new LinkedHashMap<>();
 
   private final Map<Operation, Long> indexes = new HashMap<>();
 
   /**
-   * @param keyOf selects the commands that a report lists
+   * Creates a check against the commands in {@code log}.
+   *
+   * @param keyOf returns the key of a command or query. A failure report lists only the commands
+   *     that have the same key as the offending request, and the commands of timers
    */
   LogOrderCheck(ReplayedLog log, Function<Object, ?> keyOf) {
     this.log = log;
@@ -55,11 +68,14 @@ final class LogOrderCheck {
   }
 
   /**
+   * Checks the history against the order of the log.
+   *
    * @throws AssertionError if the history is not linearizable
    */
   void requireLinearizable(History history) {
     var all = history.operations();
-    // Equal commands compete for the same steps, so the one that returned first chooses first.
+    // Match the operations in the order in which they returned. Equal commands compete for the same
+    // steps, so the operation that returned first must choose first.
     var byReturn = all.stream().sorted(Comparator.comparingLong(Operation::returned)).toList();
     byReturn.stream().filter(operation -> !operation.isRead()).forEach(this::placeCommand);
     for (var steps : unexplained.values()) {
@@ -93,7 +109,10 @@ final class LogOrderCheck {
     }
   }
 
-  /** Gives each read the oldest state that explains it, which leaves most room for later reads. */
+  /**
+   * Matches each read to the oldest permitted state that produces its result. Choosing the oldest
+   * state leaves the most states available for later reads.
+   */
   private void placeReads(List<Operation> byReturn) {
     var seenAtReturn = new TreeMap<>(Map.of(0L, 0L));
     var lastIndexAfter = new TreeMap<>(Map.of(-1L, 0L));

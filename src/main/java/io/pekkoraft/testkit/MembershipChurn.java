@@ -23,8 +23,12 @@ import java.util.stream.Collectors;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Injects random membership changes, disk losses and messages of another group into a simulated
- * cluster.
+ * A fault injector that {@link Chaos} uses to subject a simulated group to random membership
+ * changes, new peers, lost disks, and messages of another group.
+ *
+ * <p>A disk is normally lost only if the group keeps a quorum of undamaged peers. The exception is
+ * the rare event {@code LOST_QUORUM}, which destroys the quorum on purpose, and after which this
+ * class injects nothing more.
  */
 final class MembershipChurn {
   private static final int MAX_NEW_PEERS = 3;
@@ -36,14 +40,17 @@ final class MembershipChurn {
   private int newPeers;
   private boolean hasLostQuorum;
 
-  /** The membership changes in flight. No disk loss is injected while a change is in flight. */
+  /**
+   * The membership changes in flight, each as a supplier of its reply. No disk loss is injected
+   * while a change is in flight.
+   */
   private final List<Supplier<Optional<StatusReply<VersionedConfiguration>>>> changesInFlight =
       new ArrayList<>();
 
   private enum Event {
     /** Adds, removes, promotes or demotes peers. */
     CHANGE,
-    /** Starts a peer that may be added later. */
+    /** Starts a new peer, which a later membership change may add to the group. */
     NEW_PEER,
     /** Restarts a peer with an empty disk. */
     LOST_DISK,
@@ -51,7 +58,7 @@ final class MembershipChurn {
      * Restarts all peers but one with empty disks, so that the group loses its quorum permanently.
      */
     LOST_QUORUM,
-    /** Delivers messages of another group, whose peers have the same names. */
+    /** Delivers messages of another group whose peers have the same ids as the simulated peers. */
     OTHER_GROUP
   }
 
@@ -111,10 +118,14 @@ final class MembershipChurn {
     }
   }
 
-  /** Whether the group keeps a quorum of intact peers if {@code victim} loses data now. */
+  /**
+   * Returns true if the group keeps a quorum of undamaged peers when {@code victim} loses data now.
+   * Returns false while a membership change is in flight.
+   */
   boolean canLoseData(PeerId victim) {
     changesInFlight.removeIf(change -> change.get().isPresent());
-    // After a lost quorum, only the survivor still has the group's data and its configuration.
+    // Allow no further loss after the quorum has been destroyed, because only the surviving peer
+    // still has the group's data and configuration.
     return !hasLostQuorum
         && changesInFlight.isEmpty()
         && cluster.oracles().configurations().canLoseDisk(victim);
@@ -139,7 +150,10 @@ final class MembershipChurn {
     cluster.coverage().count(Coverage.Kind.FAULT, event.name());
   }
 
-  /** Sends a random change to the last leader or, one time in ten, to a random peer. */
+  /**
+   * Requests a random membership change from the most recently elected leader or, one time in ten,
+   * from a random peer.
+   */
   private void requestChange() {
     var receiver =
         random.nextInt(10) == 0
@@ -160,7 +174,8 @@ final class MembershipChurn {
     var unchosen = new ArrayList<>(cluster.peers());
     for (var i = 1 + random.nextInt(3); i > 0 && !unchosen.isEmpty(); i--) {
       var peer = unchosen.remove(random.nextInt(unchosen.size()));
-      // An addition is twice as likely as each other kind of change.
+      // The set "add" is listed twice, so that adding a voter is twice as likely as each other kind
+      // of change.
       oneOf(List.of(add, add, remove, learners)).add(peer);
     }
     remove.retainAll(configuration.peers());
@@ -177,7 +192,7 @@ final class MembershipChurn {
     try {
       return cluster.oracles().configurations().hasQuorum(configuration.changedBy(change));
     } catch (ChangeRefused refused) {
-      return true; // The leader will refuse this change, so requesting it is harmless.
+      return true; // The leader will reject this change, so requesting it is harmless.
     }
   }
 

@@ -6,8 +6,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks reads with session consistency: the result of a read must reflect at least the client's
- * earlier reads and writes (thesis §6.4).
+ * Checks the results of simulated reads that need not be linearizable, but must not be older than a
+ * known log index. For example, a read with session consistency must reflect at least the client's
+ * own earlier reads and writes (thesis §6.4).
+ *
+ * <p>The caller tracks that index. This class verifies that the state at that index, or a later
+ * state in the {@link ReplayedLog}, produces the result of the read.
  */
 final class MonotonicReads {
   private final ReplayedLog log;
@@ -17,22 +21,24 @@ final class MonotonicReads {
     this.log = log;
   }
 
-  /** Records a command when the first peer applies it. */
+  /** Records the log index of a command. Called when the first peer applies the command. */
   void applied(AppliedCommand applied) {
     indexes.putIfAbsent(applied.command(), applied.context().index().value());
   }
 
-  /** The index at which a command first took effect, or 0 if it never did. */
+  /**
+   * Returns the log index at which the command was first applied, or 0 if it has not been applied.
+   */
   long indexOf(Command<?> command) {
     return indexes.getOrDefault(command, 0L);
   }
 
   /**
-   * Checks the result of a read, and returns the index up to which the client has now seen all
+   * Checks the result of a read, and returns the log index up to which the client has now seen all
    * writes.
    *
-   * @param seen the index up to which the client had seen all writes before the read
-   * @throws AssertionError if no state at or after {@code seen} gives the read's result
+   * @param seen the log index up to which the client had seen all writes before the read
+   * @throws AssertionError if no state at or after {@code seen} produces the result of the read
    */
   long check(long seen, Request<?> read) {
     return log.firstIndexWithResult(seen, (Query<?>) read.message(), read.result())

@@ -10,18 +10,22 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Drops the log lines of simulated nodes, which report each injected fault as an error. Lines of
- * the test itself and of other threads are kept.
+ * Suppresses the log output of simulated nodes, which would otherwise fill the test output with
+ * errors about the injected faults. The log output of the test itself and of other threads is kept.
  *
- * <p>This works only with Logback. Pekko's typed actors call SLF4J directly, and SLF4J has no
- * filters of its own.
+ * <p>Suppression works only with Logback, because Pekko's typed actors call SLF4J directly, and
+ * SLF4J has no filters of its own.
  */
 final class MutedNodes {
   private MutedNodes() {}
 
-  /** Runs {@code body} without the log lines of the nodes that it simulates. */
+  /**
+   * Runs {@code body} and returns its result. The log output of the nodes that {@code body}
+   * simulates is suppressed.
+   */
   static <T> T during(Supplier<T> body) {
-    // Compares names, because Logback may be missing.
+    // Compare the class name instead of using instanceof, because Logback may not be on the class
+    // path.
     var binding = LoggerFactory.getILoggerFactory().getClass().getName();
     return binding.equals("ch.qos.logback.classic.LoggerContext")
         ? LogbackFilter.during(body)

@@ -20,9 +20,14 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * The network between the peers. It can lose, duplicate, delay and reorder messages, and links can
- * be cut in one or both directions. Each {@link PeerMessage} is serialized and deserialized by its
- * production serializer.
+ * The simulated network between the peers, into which a test can inject faults. Obtain it from
+ * {@link Cluster#network}.
+ *
+ * <p>The network can lose, duplicate, delay and reorder messages. A <em>link</em> is one direction
+ * of the connection between two peers, and each link can be cut or slowed separately. Every message
+ * between peers is serialized and deserialized by its production serializer.
+ *
+ * <p>All durations are in virtual time. Only the test's thread may use this class.
  */
 public final class Network {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -37,14 +42,17 @@ public final class Network {
   private final Set<Link> cutLinks = new TreeSet<>();
   private final Map<Link, Long> extraLatencyNanos = new TreeMap<>();
 
-  /** For each link, the virtual time at which the last message of {@link #carryInOrder} arrives. */
+  /**
+   * For each link, the virtual time at which the last message that was sent with {@link
+   * #carryInOrder} arrives.
+   */
   private final Map<Link, Long> lastArrivals = new TreeMap<>();
 
   private Conditions conditions = Conditions.RELIABLE;
   private long messages;
   private long bytes;
 
-  /** The process and the actor that receive messages to a peer. */
+  /** The process and the actor that receive the messages addressed to a peer. */
   private record Endpoint(Node node, ActorRef<RaftMessage> ref) {}
 
   private record Link(PeerId from, PeerId to) implements Comparable<Link> {
@@ -56,15 +64,15 @@ public final class Network {
   }
 
   /**
-   * The latency and reliability of the network.
+   * The latency and reliability of the simulated network.
    *
-   * @param minLatencyNanos the shortest latency
-   * @param maxLatencyNanos the longest latency, exclusive
+   * @param minLatencyNanos the minimum latency of a message
+   * @param maxLatencyNanos the maximum latency of a message, exclusive
    * @param lossProbability the probability that a message is lost
    * @param duplicationProbability the probability that a message arrives twice
-   * @param replyDelayProbability the probability that a reply about entries, votes or reads is
-   *     delayed
-   * @param maxReplyDelayNanos the longest delay of a reply
+   * @param replyDelayProbability the probability that a peer's reply to an append, vote, pre-vote
+   *     or read index request is delayed in addition to its latency
+   * @param maxReplyDelayNanos the maximum additional delay of such a reply
    */
   record Conditions(
       long minLatencyNanos,
@@ -73,18 +81,27 @@ public final class Network {
       double duplicationProbability,
       double replyDelayProbability,
       long maxReplyDelayNanos) {
-    /** A latency of 0.05 to 0.25 ms. No message is lost, duplicated or delayed further. */
+    /**
+     * The default conditions, with a latency of 0.05 to 0.25 ms. No message is lost, duplicated or
+     * delayed further.
+     */
     static final Conditions RELIABLE =
         new Conditions(NANOS_PER_MILLI / 20, NANOS_PER_MILLI / 4, 0, 0, 0, 1);
 
-    /** The unreliable network of the MIT lab: up to 27 ms latency and 10% message loss. */
+    /**
+     * The conditions of the unreliable network in the Raft lab of MIT's distributed systems course:
+     * up to 27 ms of latency and 10% message loss.
+     */
     static final Conditions UNRELIABLE =
         RELIABLE
             .withMinLatency(Duration.ZERO)
             .withMaxLatency(Duration.ofMillis(27))
             .withLossProbability(0.1);
 
-    /** Like {@link #UNRELIABLE}, and two thirds of the replies are delayed by up to 2.2 s. */
+    /**
+     * The conditions of {@link #UNRELIABLE}, with two thirds of the replies additionally delayed by
+     * up to 2.2 s.
+     */
     static final Conditions LONG_REORDERING =
         UNRELIABLE.withReplyDelayProbability(0.66).withMaxReplyDelay(Duration.ofMillis(2200));
 
@@ -150,7 +167,10 @@ public final class Network {
   }
 
   /**
-   * @param peers the peers of the cluster; more may be added later
+   * Creates a reliable network in which no link is cut.
+   *
+   * @param peers the peers of the cluster. The set is not copied, so the network also sees peers
+   *     that the caller adds later
    */
   Network(World world, Trace trace, Oracles oracles, Set<PeerId> peers) {
     this.peers = peers;
@@ -164,12 +184,18 @@ public final class Network {
     conditions = changed;
   }
 
-  /** The number of messages that the peers have sent to each other. */
+  /**
+   * Returns the number of messages that the peers have sent to each other, including messages that
+   * were lost.
+   */
   public long messages() {
     return messages;
   }
 
-  /** The total size of the messages that the peers have sent to each other, in bytes. */
+  /**
+   * Returns the total serialized size, in bytes, of the messages that the peers have sent to each
+   * other, including messages that were lost.
+   */
   public long bytes() {
     return bytes;
   }
@@ -185,18 +211,22 @@ public final class Network {
     return peers.stream().filter(id -> !List.of(except).contains(id)).toList();
   }
 
-  // Faults.
+  // Fault injection.
 
-  /** From now on, each message has a random latency of up to {@code maxLatency}. */
+  /**
+   * Gives each subsequent message a random latency of up to {@code maxLatency}, so that messages
+   * can overtake each other.
+   */
   public void varyLatency(Duration maxLatency) {
     conditions(conditions.withMinLatency(Duration.ofNanos(1)).withMaxLatency(maxLatency));
   }
 
   /**
-   * From now on, delays half of the replies about entries, votes and reads. Also loses 2% of all
-   * messages and duplicates 20%.
+   * Makes the network unreliable from now on: it delays half of the replies to append, vote,
+   * pre-vote and read index requests. It also loses 2% of all messages and duplicates 20% of the
+   * messages between peers.
    *
-   * @param maxDelay the longest additional delay of a reply
+   * @param maxDelay the maximum additional delay of a reply
    */
   public void delayReplies(Duration maxDelay) {
     conditions(
@@ -208,8 +238,8 @@ public final class Network {
   }
 
   /**
-   * Ends the random loss and duplication of messages and the delays of replies, and restores the
-   * default latency. Cut and slow links stay as they are.
+   * Stops the random loss and duplication of messages and the delays of replies, and restores the
+   * default latency. Links that were cut or slowed remain so.
    */
   public void makeReliable() {
     conditions(Conditions.RELIABLE);
@@ -221,13 +251,19 @@ public final class Network {
     record(from, "no longer reaches " + to);
   }
 
-  /** Restores the link from {@code from} to {@code to}, in this direction. */
+  /**
+   * Restores the link from {@code from} to {@code to}, in this direction only. The link is then
+   * neither cut nor slowed.
+   */
   public void heal(PeerId from, PeerId to) {
     restore(requirePeer(from), requirePeer(to));
     record(from, "reaches " + to + " again");
   }
 
-  /** Restores all links between the two sides. */
+  /**
+   * Restores all links between the peers in {@code side} and the peers in {@code other}, in both
+   * directions.
+   */
   public void heal(Collection<PeerId> side, Collection<PeerId> other) {
     for (var one : side) {
       for (var another : other) {
@@ -237,13 +273,19 @@ public final class Network {
     }
   }
 
-  /** Adds latency to the link from {@code from} to {@code to}, until it is restored. */
+  /**
+   * Adds {@code extraLatency} to each message from {@code from} to {@code to}, until the link is
+   * restored with {@link #heal(PeerId, PeerId)} or another {@code heal} method.
+   */
   public void slow(PeerId from, PeerId to, Duration extraLatency) {
     extraLatencyNanos.put(new Link(requirePeer(from), requirePeer(to)), extraLatency.toNanos());
     record(from, "has " + extraLatency.toMillis() + " ms more latency to " + to);
   }
 
-  /** Cuts all links between the two sides, in both directions. */
+  /**
+   * Cuts all links between the peers in {@code side} and the peers in {@code other}, in both
+   * directions.
+   */
   public void partition(Collection<PeerId> side, Collection<PeerId> other) {
     separate(side, other);
     record("network", "is cut between " + side + " and " + other);
@@ -299,9 +341,12 @@ public final class Network {
     return !cutLinks.contains(new Link(one, other)) && !cutLinks.contains(new Link(other, one));
   }
 
-  // Messages.
+  // Message delivery.
 
-  /** The {@link PeerNetwork} for the peer that runs on {@code node}. */
+  /**
+   * Returns the {@link PeerNetwork} through which the peer on {@code node} sends and receives
+   * messages.
+   */
   PeerNetwork of(Node node) {
     return new PeerNetwork() {
       @Override
@@ -323,7 +368,9 @@ public final class Network {
     };
   }
 
-  /** The actor of the peer on {@code node}, or null if no peer is registered on that node. */
+  /**
+   * Returns the actor of the peer on {@code node}, or null if no peer is registered on that node.
+   */
   ActorRef<RaftMessage> reference(Node node) {
     var endpoint = endpoints.get(node.peer());
     return endpoint != null && endpoint.node() == node ? endpoint.ref() : null;
@@ -366,7 +413,10 @@ public final class Network {
     return random.nextDouble() < conditions.duplicationProbability() ? 2 : 1;
   }
 
-  /** Delivers a ping of a failure detector. It can be lost, delayed or duplicated. */
+  /**
+   * Sends a ping of a failure detector, and runs {@code delivery} when the ping arrives. The ping
+   * can be lost, delayed or duplicated.
+   */
   void carryPing(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
     var copies = isLost(link) ? 0 : randomCopyCount();
@@ -376,8 +426,9 @@ public final class Network {
   }
 
   /**
-   * Delivers a message between two processes. It can be lost or delayed, but is never duplicated,
-   * like Pekko's at-most-once delivery.
+   * Sends a message from one process to another, and runs {@code delivery} when the message
+   * arrives. As with Pekko's at-most-once delivery, the message can be lost or delayed, but is
+   * never duplicated.
    */
   void carry(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
@@ -386,7 +437,10 @@ public final class Network {
     }
   }
 
-  /** Like {@link #carry}, but over one connection, on which messages keep their order. */
+  /**
+   * Sends a message like {@link #carry}, but as if over a single connection: the message does not
+   * overtake earlier messages that this method has sent on the same link.
+   */
   void carryInOrder(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
     if (!isLost(link)) {
@@ -412,7 +466,8 @@ public final class Network {
   }
 
   /**
-   * A message's contribution to the hash of the run, computed from the other peer's id and the
+   * Returns the contribution of a message to the hash of the run, which is used to verify that two
+   * runs with the same seed are identical. The value is computed from the other peer's id and the
    * serialized message.
    */
   private static long eventHash(PeerId other, byte[] serialized) {

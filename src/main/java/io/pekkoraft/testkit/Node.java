@@ -14,11 +14,22 @@ import org.apache.pekko.dispatch.Mailbox;
 import scala.concurrent.ExecutionContext;
 
 /**
- * A simulated process with one actor system, from its start until it is killed. After that, none of
- * its code runs again; a restart creates a new {@code Node}.
+ * A simulated process with one actor system, from its start until it is killed. The process hosts
+ * either a peer or a client. After it has been killed, none of its code runs again, and a restart
+ * creates a new {@code Node}.
+ *
+ * <p>All code of a node runs as <em>tasks</em>, such as one run of an actor's mailbox, in the event
+ * loop of the {@link World}. A task that cannot run because the node is paused or busy is
+ * <em>parked</em>, and is resubmitted later.
+ *
+ * <p><em>Virtual time</em> is the true time of the simulation. Each node has its own monotonic
+ * clock, which can drift from virtual time, and its own wall clock, which can be skewed.
  */
 final class Node implements SystemClock {
-  /** The wall clocks at the start of a simulation, in microseconds since 1970: 1 January 2026. */
+  /**
+   * The wall-clock time at the start of every simulation, in microseconds since 1970. The value is
+   * 1 January 2026.
+   */
   static final long START_MICROS = 1_767_225_600_000_000L;
 
   private final World world;
@@ -39,6 +50,8 @@ final class Node implements SystemClock {
   private int replayedEvents;
 
   /**
+   * Creates a process whose actor system has not been started yet.
+   *
    * @param uid 1 for the first start of the peer's process, 2 for the second, and so on
    * @param disk the peer's disk, or null if the process is a client
    */
@@ -74,8 +87,9 @@ final class Node implements SystemClock {
   }
 
   /**
-   * Counts events that the journal replays. They all enter one mailbox at the same time, so {@link
-   * World} raises its limit for the size of mailboxes by their number.
+   * Adds to the number of events that the journal has replayed on this node. Replayed events all
+   * enter one mailbox at the same time, so {@link World} raises its limit on the size of a mailbox
+   * by this number.
    */
   void countReplayedEvents(int events) {
     replayedEvents += events;
@@ -94,14 +108,20 @@ final class Node implements SystemClock {
     world.execute(this, task);
   }
 
-  /** Pauses the process, like SIGSTOP: time advances, and none of its code runs. */
+  /**
+   * Pauses the process, like SIGSTOP: virtual time advances, but none of the node's code runs. The
+   * caller must call {@link #resume} when the pause has expired.
+   */
   void pauseUntil(long untilNanos) {
     paused = true;
     pausedUntil = Math.max(pausedUntil, untilNanos);
     world.parkAll(this);
   }
 
-  /** Whether the last of the pauses, which may overlap, has ended. */
+  /**
+   * Returns true if all pauses of this node have expired at the virtual time {@code now}. Pauses
+   * may overlap.
+   */
   boolean havePausesEnded(long now) {
     return now >= pausedUntil;
   }
@@ -110,7 +130,7 @@ final class Node implements SystemClock {
     return paused;
   }
 
-  /** Whether tasks wait because the node is paused or busy. */
+  /** Returns true if tasks are waiting to run because the node is paused or busy. */
   boolean hasParkedTasks() {
     return !parked.isEmpty();
   }
@@ -126,7 +146,10 @@ final class Node implements SystemClock {
     waiting.forEach(task -> world.execute(this, task));
   }
 
-  /** Keeps the actors busy: timers continue and messages arrive, but none is handled. */
+  /**
+   * Keeps the node's actors busy until the given virtual time. Timers still fire and messages still
+   * arrive, but no actor processes its mailbox.
+   */
   void keepBusyUntil(long untilNanos) {
     busyUntil = Math.max(busyUntil, untilNanos);
     world.parkAll(this);
@@ -134,24 +157,30 @@ final class Node implements SystemClock {
   }
 
   /**
-   * Adds to the duration of the running task. The node's clock is ahead of virtual time by this
-   * duration until the task has ended.
+   * Adds to the simulated duration of the running task. Until the task completes, the node's clocks
+   * are ahead by this duration, because virtual time does not advance during a task.
    */
   void addTaskTime(long nanos) {
     taskNanos += nanos;
   }
 
-  /** The time that the running task has taken so far, in nanoseconds. */
+  /** Returns the simulated duration of the running task so far, in nanoseconds. */
   long taskNanos() {
     return taskNanos;
   }
 
-  /** The virtual time, including the time that the running task has taken. */
+  /**
+   * Returns the virtual time in nanoseconds, plus the simulated duration of the running task so
+   * far.
+   */
   long virtualNanos() {
     return world.now() + taskNanos;
   }
 
-  /** Called after each task. Keeps the actors busy for the time that the task has taken. */
+  /**
+   * Keeps the node's actors busy for the simulated duration of the task that has just completed.
+   * {@link World} calls this method after each task.
+   */
   void taskEnded() {
     if (taskNanos > 0) {
       var took = taskNanos;
@@ -173,7 +202,10 @@ final class Node implements SystemClock {
   }
 
   /**
-   * @param rate the speed of the clock from now on; 1.01 is one per cent fast
+   * Changes the speed of the node's monotonic clock from now on.
+   *
+   * @param rate the speed relative to virtual time. For example, a clock with the rate 1.01 runs 1%
+   *     fast
    */
   void clockRate(double rate) {
     clockAtRateChange = nanoTime();
@@ -181,14 +213,17 @@ final class Node implements SystemClock {
     clockRate = rate;
   }
 
-  /** The node's own monotonic clock, in nanoseconds. */
+  /** Returns the time of the node's own monotonic clock, in nanoseconds. */
   @Override
   public long nanoTime() {
     return clockAtRateChange
         + (long) ((world.now() + taskNanos - virtualTimeAtRateChange) * clockRate);
   }
 
-  /** Sets the wall clock so much ahead of the true time. */
+  /**
+   * Sets the node's wall clock ahead of the true time by {@code skew}, or behind it if {@code skew}
+   * is negative.
+   */
   void wallClockSkew(Duration skew) {
     wallClockSkewNanos = skew.toNanos();
   }
@@ -212,8 +247,8 @@ final class Node implements SystemClock {
   }
 
   /**
-   * Converts a duration on the node's clock to virtual time. Rounds up, because a timer that
-   * expires too early would be set again and again.
+   * Converts a duration on the node's clock to virtual time. The result is rounded up, because a
+   * timer that expires too early would be rescheduled again and again.
    */
   private long toVirtualNanos(long nanos) {
     return (long) Math.ceil(nanos / clockRate);

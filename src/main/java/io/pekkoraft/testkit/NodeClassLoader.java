@@ -6,13 +6,14 @@ import java.util.Collections;
 import java.util.Enumeration;
 
 /**
- * The class loader of simulated nodes. To speed up their boot, it hides the files that each actor
- * system would read from all jars: the manifests and {@code reference.conf}. A node receives its
- * complete configuration from {@link NodeConfig} instead.
+ * The class loader of the actor systems of simulated nodes. To make a node start faster, it hides
+ * the files that each actor system would otherwise read from every jar: the manifests and {@code
+ * reference.conf}. A node receives its complete configuration from {@link NodeConfig} instead.
  */
 final class NodeClassLoader extends ClassLoader {
   /**
-   * Loads classes with the loader of the current thread, so that the test's own classes are found.
+   * Creates a class loader that delegates to the context class loader of the current thread, so
+   * that the test's own classes are found.
    */
   NodeClassLoader() {
     super(Thread.currentThread().getContextClassLoader());

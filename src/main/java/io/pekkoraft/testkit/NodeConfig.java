@@ -10,20 +10,29 @@ import java.util.stream.Stream;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * The configuration of the actor systems of simulated nodes.
+ * Builds the configuration of the actor systems of simulated nodes. The configuration applies
+ * {@code simulation.conf}, which replaces Pekko's dispatchers and scheduler and the peers' journal
+ * with simulated versions.
  *
- * <p>This class is public for the mutant tests. They load it only once, but load the rest of the
- * simulator with a new class loader for each mutant, and package access does not work across class
- * loaders.
+ * <p>Applications must not use this class. It is public only for the library's mutation tests,
+ * which check that the simulator detects deliberate bugs (mutants). These tests load this class
+ * once, but load the rest of the simulator with a new class loader for each mutant, and
+ * package-private access does not work across class loaders.
  */
 @InternalApi
 public final class NodeConfig {
-  /** The resolved configuration, including all defaults. */
+  /**
+   * The resolved configuration of a simulated node, including all defaults and the serializers from
+   * {@code application.conf}.
+   */
   public static final Config COMPLETE = of(serialization(ConfigFactory.defaultApplication()));
 
   private NodeConfig() {}
 
-  /** The resolved configuration of a simulated node whose application has these settings. */
+  /**
+   * Returns the resolved configuration of a simulated node whose application has the given
+   * settings.
+   */
   public static Config of(Config application) {
     return ignoringFallbacks(
         withoutUnusedSerializers(
@@ -34,8 +43,9 @@ public final class NodeConfig {
   }
 
   /**
-   * Extracts the application's serializers, and the settings that they may read. Simulated nodes
-   * ignore its other settings of Pekko and Pekko Raft.
+   * Extracts from the application's configuration its serializers and the settings that the
+   * serializers may read. Simulated nodes ignore the application's other Pekko and Pekko Raft
+   * settings.
    */
   static Config serialization(Config application) {
     var serializers =
@@ -50,7 +60,11 @@ public final class NodeConfig {
         .reduce(ConfigFactory.empty(), Config::withFallback);
   }
 
-  /** Leaves out sections that need a variable which only a real node has. */
+  /**
+   * Returns the application's top-level sections other than {@code pekko} and {@code pekko-raft}. A
+   * section that cannot be resolved is omitted, because it may refer to a variable that is set only
+   * on a real node.
+   */
   private static Stream<Config> otherSections(Config application) {
     var resolved = application.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
     return resolved.root().withoutKey("pekko").withoutKey("pekko-raft").entrySet().stream()
@@ -59,8 +73,9 @@ public final class NodeConfig {
   }
 
   /**
-   * Removes the serializers that {@code sim-unused-serializers} names, and their bindings, because
-   * each actor system creates all serializers when it boots.
+   * Removes the serializers that the setting {@code sim-unused-serializers} lists, and their
+   * bindings. This shortens the start of a node, because each actor system creates all configured
+   * serializers when it starts.
    */
   private static Config withoutUnusedSerializers(Config config) {
     var unused = Set.copyOf(config.getStringList("sim-unused-serializers"));
@@ -78,9 +93,9 @@ public final class NodeConfig {
   }
 
   /**
-   * Makes the configuration ignore further fallbacks, so that a booting actor system does not merge
-   * it with the defaults again. Typesafe Config ignores every fallback after one that is not an
-   * object.
+   * Returns a configuration that ignores further fallbacks, so that a starting actor system does
+   * not merge it with the defaults again. This works because Typesafe Config ignores every fallback
+   * after a fallback that is not an object.
    */
   private static Config ignoringFallbacks(Config config) {
     return config.root().withFallback(ConfigValueFactory.fromAnyRef(true)).toConfig();

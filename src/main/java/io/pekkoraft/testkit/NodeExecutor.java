@@ -11,14 +11,19 @@ import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
 
 /**
- * Runs the tasks of a simulated node's dispatchers in the event loop of the simulation. A task on a
- * blocking dispatcher ({@code blocks = on}) is delayed like an operation of the node's disk.
+ * The executor behind the dispatchers of a simulated {@link Node}, as configured in {@code
+ * simulation.conf}. It runs their tasks in the single-threaded event loop of the simulation instead
+ * of on a thread pool. A task on a blocking dispatcher ({@code blocks = on}) is first delayed by
+ * the duration of a file operation on the node's disk.
  */
 final class NodeExecutor extends ExecutorServiceConfigurator {
   private final Node node;
   private final boolean isBlocking;
 
-  /** Called by Pekko while the node boots. */
+  /**
+   * Creates the executor for the node that is currently starting. Pekko calls this constructor by
+   * reflection.
+   */
   public NodeExecutor(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
     isBlocking = config.hasPath("blocks");

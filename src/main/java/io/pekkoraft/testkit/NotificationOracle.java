@@ -10,8 +10,13 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Checks that each subscriber gets each published value once and in order, or an error that has a
- * cause. It learns the values from the command handlers, and not from the peers' buffers.
+ * Checks that each simulated subscriber receives every published value exactly once and in order,
+ * or else fails with a justified error. It is one of the {@link Oracles}, the checkers that observe
+ * a simulated run and fail it when a rule is violated.
+ *
+ * <p>A command handler can publish values, and the values of one command form a
+ * <em>notification</em>. This oracle takes the expected notifications directly from the command
+ * handlers, so that it does not depend on the peers' notification buffers, which are under test.
  */
 final class NotificationOracle {
   private final Oracles.Violations violations;
@@ -21,7 +26,10 @@ final class NotificationOracle {
     this.violations = violations;
   }
 
-  /** Records the values of a command that a peer has applied. */
+  /**
+   * Records the values that a command has published when a peer applied it, and checks that they do
+   * not exceed the size limit.
+   */
   void published(SerializedNotification values) {
     violations.require(
         values.size() <= SerializedNotification.MAX_BYTES,
@@ -32,15 +40,20 @@ final class NotificationOracle {
     published.putIfAbsent(values.index(), values);
   }
 
-  /** The index of the last command with values that any peer has applied; 0 if there is none. */
+  /**
+   * Returns the log index of the last applied command that published values, or 0 if no command has
+   * published any.
+   */
   LogIndex lastPublished() {
     return published.isEmpty() ? LogIndex.ZERO : published.lastKey();
   }
 
   /**
-   * Checks the start of a subscription from now on.
+   * Checks the starting point of a subscription that was opened without a start index. Such a
+   * subscription must not deliver values that were published before the subscriber started.
    *
-   * @param publishedBefore {@link #lastPublished} when the subscriber started
+   * @param after the log index after which the subscription starts
+   * @param publishedBefore the result of {@link #lastPublished} when the subscriber started
    */
   void opened(PeerId subscriber, LogIndex after, LogIndex publishedBefore) {
     violations.require(
@@ -52,7 +65,12 @@ final class NotificationOracle {
         publishedBefore);
   }
 
-  /** Checks the notification that a subscriber gets after all those through {@code position}. */
+  /**
+   * Checks that {@code next}, which a subscriber has just received, is the first notification after
+   * {@code position}.
+   *
+   * @param position the log index up to which the subscriber had already received all notifications
+   */
   void received(
       PeerId subscriber, LogIndex position, SerializedNotification next, CommandCodec codec) {
     var expected = published.higherEntry(position);
@@ -65,14 +83,22 @@ final class NotificationOracle {
         expected == null ? "nothing" : expected.getValue());
   }
 
-  /** Equal values may have different bytes, and values with equal bytes may lack {@code equals}. */
+  /**
+   * Returns true if two notifications have the same bytes or equal deserialized values. Both
+   * comparisons are needed, because equal values may be serialized to different bytes, and a
+   * value's class may not implement {@code equals}.
+   */
   private static boolean isSame(
       SerializedNotification one, SerializedNotification other, CommandCodec codec) {
     return one.equals(other)
         || one.decode(Object.class, codec).equals(other.decode(Object.class, codec));
   }
 
-  /** Checks that a subscriber's error has a cause. */
+  /**
+   * Checks that the error with which a subscription has failed is justified. For example, a
+   * subscriber may be told that values were discarded only if values were published after its
+   * {@code position}.
+   */
   void failed(PeerId subscriber, LogIndex position, RaftException failure) {
     if (failure instanceof SubscriptionFailed failed) {
       var hasCause =

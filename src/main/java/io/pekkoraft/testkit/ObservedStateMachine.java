@@ -36,10 +36,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's
- * state and the commands that led to it. A snapshot contains the user's state and the index of the
- * last command. When the snapshot is read, {@link AppliedOracle} provides the commands up to that
- * index.
+ * Wraps the application's state machine on a simulated peer, and reports each applied command,
+ * state and snapshot to the {@link Oracles}, which check the run. The wrapper also verifies that
+ * results, queries and published values can be serialized.
+ *
+ * <p>The state of the wrapper consists of the application's state and the commands that led to it.
+ * A snapshot contains the application's state, but only the log index of the last command. When the
+ * snapshot is read, {@link AppliedOracle} provides the commands up to that index.
  */
 final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.ObservedState<S>>
     implements OnDiskStateMachine {
@@ -53,7 +56,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   private SnapshotFormat<S> format;
   private CommandCodec codec;
 
-  /** A state and the commands that led to it. */
+  /** A state of the application's state machine, together with the commands that led to it. */
   record ObservedState<S>(S state, CommandHistory commandHistory) {}
 
   ObservedStateMachine(
@@ -69,12 +72,15 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     this.virtualNanos = virtualNanos;
   }
 
-  /** The commands that led to the current state. */
+  /** Returns the commands that led to the current state, oldest first. */
   List<Command<?>> appliedCommands() {
     return current == null ? List.of() : current.commandHistory().commands();
   }
 
-  /** Compares the current state with those of peers that have applied the same commands. */
+  /**
+   * Compares this peer's current state with the states of the peers that have applied the same
+   * commands. Called at the end of a run.
+   */
   void compareFinalState() {
     if (current != null) {
       oracles.states().compareFinalState(peer, current, format);
@@ -128,7 +134,9 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
             ApplicationCode.call(
                 () -> Objects.requireNonNull(handler.handle(context, observed.state(), command)));
       } catch (ApplicationFailure failure) {
-        if (failure.isDeterministic()) { // Otherwise the peer may apply the command later.
+        // Report only a deterministic failure, because after any other failure the peer may still
+        // apply the command later.
+        if (failure.isDeterministic()) {
           reportApplied(context, command, Optional.empty(), observed);
         }
         throw failure;
@@ -150,7 +158,10 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     };
   }
 
-  /** Returns an effect with the timers, published values and result of the wrapped machine's. */
+  /**
+   * Returns an effect that persists {@code state}, and that has the same timer changes, published
+   * values and result as the wrapped state machine's {@code effect}.
+   */
   private Effect<?, ObservedState<S>> withState(Effect<?, S> effect, ObservedState<S> state) {
     var builder = Effect().persist(state);
     for (var change : effect.timers()) {
@@ -181,7 +192,10 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     }
   }
 
-  /** Whether the peer can start the timers of the effect. If not, it stops applying. */
+  /**
+   * Returns true if the peer can start the timers of the effect. Otherwise the peer will stop
+   * applying its log, and this method reports the problem to the oracles.
+   */
   private boolean canStartTimers(CommandContext context, Command<?> command, Effect<?, S> effect) {
     try {
       new TimerChanges(codec, () -> false)
@@ -221,7 +235,10 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     }
   }
 
-  /** Checks that a query or a published value can be sent to another node. */
+  /**
+   * Checks that a query or a published value can be serialized and deserialized, as is necessary to
+   * send it to another node.
+   */
   private void requireSerializable(Object request, Object sent) {
     try {
       codec.decode(codec.encode(sent));
@@ -275,8 +292,8 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       }
 
       /**
-       * Does not call {@code read}, because that would replace the state that {@link #restored}
-       * uses.
+       * Verifies a written snapshot with the wrapped format. This method must not call {@code
+       * read}, because that would replace the state that {@link #restored} uses.
        */
       @Override
       public void verify(ObservedState<S> written, InputStream in) throws IOException {

@@ -30,7 +30,19 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Checks the safety properties of Raft (Figure 3) and other rules during a run. */
+/**
+ * Checks the safety properties of Raft (Figure 3 of the paper) and the library's other invariants
+ * during a simulated run.
+ *
+ * <p>An <em>oracle</em> is a checker that observes the run and fails it as soon as a rule is
+ * violated. The simulator reports to this class the messages that peers send, the journal events
+ * that they sync, and the commands that they apply. This class forwards the reports to the
+ * specialized oracles. For example, {@link ElectionOracle} fails the run if two peers send {@code
+ * AppendEntries} in the same term.
+ *
+ * <p>This class also checks a few rules itself. One of them is that a log must not grow longer than
+ * the requests, elections and other known causes of entries can explain.
+ */
 final class Oracles {
   private final Violations violations;
   private final Coverage coverage;
@@ -55,10 +67,13 @@ final class Oracles {
   private long incarnations;
   private boolean toleratesUnserializableEffects;
 
-  /** Reports the violations of all oracles. */
+  /**
+   * The channel through which the oracles report a violated rule. Each violation is passed to
+   * {@code listener} as an {@code AssertionError}.
+   */
   record Violations(Consumer<AssertionError> listener) {
     /**
-     * Reports a violation unless the rule holds.
+     * Reports a violation if {@code holds} is false.
      *
      * @param message a format string that names the rule and describes the violation
      */
@@ -70,8 +85,11 @@ final class Oracles {
   }
 
   /**
-   * @param founders the configuration that the group starts with
-   * @param compareAfterEachCommand whether to compare the states of the peers after each command
+   * Creates the oracles for one run.
+   *
+   * @param founders the initial configuration of the group
+   * @param compareAfterEachCommand true to compare the states of the peers after each command,
+   *     instead of only at intervals
    */
   Oracles(
       Configuration founders,
@@ -123,21 +141,24 @@ final class Oracles {
   }
 
   /**
-   * Sets how many no-op entries the leaders may have appended to compare the states of the peers.
-   * The limit is a supplier because it grows with virtual time.
+   * Sets the maximum number of no-op entries that leaders may have appended for their periodic
+   * comparison of the peers' states. The limit is a supplier because it grows with virtual time.
    */
   void allowNoOps(LongSupplier limit) {
     allowedNoOps = limit;
   }
 
-  /** Counts a client's command or query, which may add one entry to the log. */
+  /**
+   * Counts a request, such as a client's command or query. Each request raises the limit on the
+   * length of a log by one entry.
+   */
   void countRequest() {
     requests++;
   }
 
   /**
-   * Counts a configuration change, which may add two entries: a joint configuration and the new
-   * one.
+   * Counts a requested membership change. Each change raises the limit on the length of a log by
+   * two entries: the joint configuration and the new configuration.
    */
   void countConfigurationChange() {
     changes++;
@@ -219,12 +240,12 @@ final class Oracles {
         Coverage.Kind.TRANSITION, (before == null ? "boot" : before) + " > " + changed.role());
   }
 
-  /** The peers that can't apply their logs, with the reasons. */
+  /** Returns the peers that currently cannot apply their logs, each with the reason. */
   Map<PeerId, String> applyFailures() {
     return Collections.unmodifiableMap(applyFailures);
   }
 
-  /** The peers that have ever belonged to a group. */
+  /** Returns the peers that have bootstrapped or joined a group at any time during the run. */
   Set<PeerId> joinedPeers() {
     return joined;
   }
@@ -292,8 +313,12 @@ final class Oracles {
   }
 
   /**
-   * @param effect see {@link AppliedCommand}
-   * @param nowNanos the virtual time
+   * Records that a peer has applied a command, and checks that every peer applies the command with
+   * the same context.
+   *
+   * @param effect the effect that the handler returned, or empty if the handler failed (see {@link
+   *     AppliedCommand})
+   * @param nowNanos the current virtual time
    */
   void applied(
       PeerId peer,
@@ -320,12 +345,18 @@ final class Oracles {
     }
   }
 
-  /** Sets who receives each command when the first peer applies it, in the order of the log. */
+  /**
+   * Sets the listener that receives each command when the first peer applies it. The listener
+   * receives the commands in log order.
+   */
   void onFirstApplied(Consumer<AppliedCommand> listener) {
     firstAppliedListener = listener;
   }
 
-  /** The index of the last command that any peer has applied. */
+  /**
+   * Returns the log index of the last command that any peer has applied, or 0 if no command has
+   * been applied.
+   */
   LogIndex lastCommandIndex() {
     return contexts.isEmpty() ? LogIndex.ZERO : contexts.lastKey();
   }
@@ -348,9 +379,10 @@ final class Oracles {
   }
 
   /**
-   * Reports a request that would work only within one JVM.
+   * Fails the run because a value cannot be serialized, which means that {@code request} would work
+   * only within one JVM.
    *
-   * @param sent the query, the result or the published value that can't be serialized
+   * @param sent the query, result or published value that cannot be serialized
    */
   void notSerializable(Object request, Object sent, ApplicationFailure reason) {
     violations
@@ -369,16 +401,20 @@ final class Oracles {
   }
 
   /**
-   * Lets the run continue with effects that can't be serialized, to test what the peers then do.
+   * Lets the run continue when a timer's command or a published value cannot be serialized, so that
+   * a test can check how the peers handle such an effect.
    */
   void tolerateUnserializableEffects() {
     toleratesUnserializableEffects = true;
   }
 
   /**
-   * Fails the run, because a real group would lose a notification or stop applying.
+   * Reports that a timer's command or a published value in the effect of {@code command} cannot be
+   * serialized. A real group would lose a notification or stop applying its log, so the run fails
+   * unless {@link #tolerateUnserializableEffects} was called.
    *
-   * @param problem a clause that names the cause
+   * @param problem a clause that names the cause, which follows the word "because" in the error
+   *     message
    */
   void effectNotSerializable(Command<?> command, String problem) {
     violations.require(

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Creates messages of another group whose peers have the same ids as those of the simulated group.
- * A peer that receives these messages must ignore them.
+ * Creates Raft messages that appear to come from another group whose peers have the same ids as the
+ * simulated peers. The simulator injects these messages to check that a peer ignores messages with
+ * a foreign group id.
  */
 record OtherGroupMessages(RandomGenerator random, List<PeerId> senders) {
   private static final GroupId GROUP = GroupId.of(0xF0E1);

@@ -5,7 +5,14 @@ import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.SystemMaterializer;
 
-/** The simulated process of a peer, as seen by application code that runs in the same process. */
+/**
+ * The simulated process of a peer, as seen by application code that runs in the same process.
+ * {@link Cluster#runInEachProcess} passes a new instance to the application each time a process
+ * starts. A test can use it to run code next to each peer, such as a subscription, and to expose
+ * that code to the same crashes and network faults as the peer.
+ *
+ * <p>Only the test's thread may use this class.
+ */
 public final class PeerProcess {
   private static final Duration LOOKUP_INTERVAL = Duration.ofMillis(50);
 
@@ -18,7 +25,8 @@ public final class PeerProcess {
     this.node = node;
     this.peers = new PeersOnNetwork(node, shared);
     updateReachablePeers();
-    // The process finds its own peer as soon as that has started.
+    // Look up the process's own peer as soon as that peer has started, without waiting for the next
+    // periodic lookup.
     shared.world().after(0, () -> run(() -> peers.updateReference(peer())));
   }
 
@@ -28,46 +36,56 @@ public final class PeerProcess {
    */
   private void updateReachablePeers() {
     if (node.isAlive()) {
-      // The network also has the peers that have joined later.
+      // Take the peer ids from the network, because shared.peers() does not include the peers that
+      // have joined later.
       shared.world().runAs(node, () -> shared.network().others().forEach(peers::updateReference));
       shared.world().after(LOOKUP_INTERVAL.toNanos(), this::updateReachablePeers);
     }
   }
 
-  /** The peer that runs in this process. */
+  /** Returns the id of the peer that runs in this process. */
   public PeerId peer() {
     return node.peer();
   }
 
-  /** The name of that peer's group. */
+  /** Returns the name of the group to which the peer in this process belongs. */
   public String group() {
     return PeerProcesses.GROUP;
   }
 
-  /** The actor system of this process. Use it only within {@link #run}. */
+  /**
+   * Returns the actor system of this process. Use the actor system only in code that runs in this
+   * process, such as the body passed to {@link #run}.
+   */
   public ActorSystem<?> system() {
     return node.system();
   }
 
   /**
-   * Lets this process run Pekko Streams, such as a subscription. Call it when the application
-   * starts, because the first use of streams blocks, which a simulated actor must not.
+   * Initializes Pekko Streams in this process, so that the process can run streams such as a
+   * subscription. Call this method when the application starts, because the first use of streams
+   * blocks, and a simulated actor must not block.
    */
   public void startStreams() {
     shared.world().boot(node, () -> SystemMaterializer.get(node.system()));
   }
 
-  /** The monotonic clock of this process, in nanoseconds. */
+  /** Returns the time of this process's monotonic clock, in nanoseconds. */
   public long nanoTime() {
     return node.nanoTime();
   }
 
-  /** False once the process has crashed. A restart creates another process. */
+  /**
+   * Returns true until the process crashes. A restart of the peer creates a new {@code
+   * PeerProcess}.
+   */
   public boolean isAlive() {
     return node.isAlive();
   }
 
-  /** Runs {@code body} in this process, if it is alive. */
+  /**
+   * Runs {@code body} immediately as code of this process. Does nothing if the process has crashed.
+   */
   public void run(Runnable body) {
     if (node.isAlive()) {
       shared.world().runAs(node, body);
@@ -75,11 +93,12 @@ public final class PeerProcess {
   }
 
   /**
-   * Sends a message to another process. The message may be lost or delayed.
+   * Sends a message to another process over the simulated network, where it may be lost or delayed.
+   * A message from a process to itself is delivered immediately.
    *
-   * @param inOrder whether the message must arrive after all earlier messages to that process that
-   *     were also sent with {@code inOrder}
-   * @param delivery runs in the other process when the message arrives
+   * @param inOrder true if the message must not overtake earlier messages to that process that were
+   *     also sent with {@code inOrder}
+   * @param delivery the action that runs in the receiving process when the message arrives
    */
   public void send(PeerProcess to, boolean inOrder, Runnable delivery) {
     Runnable arrival = () -> to.run(delivery);
@@ -92,7 +111,10 @@ public final class PeerProcess {
     }
   }
 
-  /** Adds an event of this process to the trace of the run. */
+  /**
+   * Adds an event of this process to the trace of the run. The last events of the trace are shown
+   * when the run fails.
+   */
   public void record(String event) {
     shared.trace().record(shared.world().now(), node, event);
   }

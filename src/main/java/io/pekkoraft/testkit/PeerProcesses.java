@@ -44,7 +44,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperProviderSetup;
 
-/** Starts the processes of the peers from their disks, and injects faults into them. */
+/**
+ * Manages the simulated processes of the peers on behalf of {@link Cluster}. It starts each process
+ * and injects process faults such as crashes, power losses, pauses and clock errors.
+ *
+ * <p>Each start creates a new {@link Node} with its own actor system, in which the production peer
+ * actor recovers from the peer's {@link Disk}. The disk survives restarts.
+ */
 final class PeerProcesses {
   private static final JacksonObjectMapperProviderSetup MAPPERS =
       JacksonObjectMapperProviderSetup.create(new SharedMappers());
@@ -121,8 +127,8 @@ final class PeerProcesses {
   }
 
   /**
-   * Sets an application that each process starts next to its peer, from the process's next start
-   * on.
+   * Sets the application code that each process runs next to its peer. The change takes effect at
+   * the next start of each process.
    */
   void runInEachProcess(Consumer<Node> startApplication) {
     application = Optional.of(startApplication);
@@ -146,13 +152,14 @@ final class PeerProcesses {
     return booted.get();
   }
 
-  /** Changes the settings of a peer from its next start on. */
+  /** Overrides settings of one peer. The change takes effect at the peer's next start. */
   void changeSettings(PeerId id, Config changes) {
-    settingsWith(changes); // Throws if the settings are invalid.
+    // Parse the settings now, so that invalid settings throw here and not at the next start.
+    settingsWith(changes);
     changedSettings.put(id, changes);
   }
 
-  /** Changes the state machine of a peer from its next start on. */
+  /** Replaces the state machine of one peer. The change takes effect at the peer's next start. */
   void deploy(PeerId id, Supplier<? extends StateMachine<?>> machine) {
     deployed.put(id, machine);
   }
@@ -161,7 +168,7 @@ final class PeerProcesses {
     return PeerSettings.create(InternalLimits.allowedIn(changes.withFallback(settings)));
   }
 
-  /** Sets the virtual time that this peer's command handler takes for each command. */
+  /** Sets the virtual time that the command handler of the given peer takes for each command. */
   void slowHandler(PeerId id, Duration duration) {
     handlerNanos.put(id, duration.toNanos());
   }
@@ -200,7 +207,10 @@ final class PeerProcesses {
     return millis;
   }
 
-  /** Runs a peer, and ends its process if the peer stops by itself. */
+  /**
+   * Returns a guardian behavior that spawns and watches the peer actor, and kills the process if
+   * that actor stops by itself.
+   */
   Behavior<Void> watching(Node node, Behavior<RaftMessage> peer) {
     return Behaviors.setup(
         context -> {
@@ -232,8 +242,8 @@ final class PeerProcesses {
   }
 
   /**
-   * Kills the process after its peer's actor has stopped by itself. Also fails the run, unless a
-   * failure of the disk explains the stop.
+   * Kills the process after its peer actor has stopped by itself. Also fails the run, unless a
+   * failed disk write explains why the actor stopped.
    */
   private void stopped(Node node, Terminated end) {
     record(node, "stops by itself");
@@ -256,7 +266,9 @@ final class PeerProcesses {
   }
 
   /**
-   * A paused or busy process may learn that its disk has failed long after the disk works again.
+   * Marks each process that has had a failed disk write, so that the process is restarted if its
+   * peer stops later. This is necessary because a paused or busy process may notice the failure
+   * long after the disk has recovered.
    */
   void restartAfterEarlierFailures() {
     nodes.values().stream()
@@ -265,7 +277,8 @@ final class PeerProcesses {
   }
 
   /**
-   * Changes the disk of a stopped peer in the same way as the command {@code recover --new-group}.
+   * Makes a stopped peer the only member of a new group, by changing its disk in the same way as
+   * the operator command {@code recover --new-group}.
    */
   void forceNewGroup(PeerId id, GroupId group) {
     var disk = disks.get(id);
@@ -283,9 +296,11 @@ final class PeerProcesses {
   }
 
   /**
-   * Kills the process if it runs, and in any case drops the writes that the crash loses.
+   * Kills the peer's process if it is running, and drops the writes that the crash loses. The
+   * writes are dropped even if the process is already stopped, because a power loss also affects
+   * writes that are still in the operating system's cache.
    *
-   * @param dropWrites drops the writes, and returns their number
+   * @param dropWrites drops the lost writes from the peer's disk, and returns their number
    */
   private void crash(PeerId id, Supplier<Integer> dropWrites) {
     if (isRunning(id)) {
@@ -344,7 +359,10 @@ final class PeerProcesses {
     return nodes.containsKey(id) && nodes.get(id).isAlive();
   }
 
-  /** The process of a peer, if the process runs and the peer's actor has started. */
+  /**
+   * Returns the process of a peer, or empty if the process is not running or the peer's actor has
+   * not started yet.
+   */
   Optional<Node> reachable(PeerId id) {
     return Optional.ofNullable(nodes.get(id))
         .filter(node -> node.isAlive() && network.reference(node) != null);

@@ -20,10 +20,12 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Makes all peers of the group available to one simulated process. Each running peer is registered
- * in the process's {@link PeerRegistry} as if it were local, with a reference that forwards
- * requests over the simulated network. Requests and replies between two processes can be lost or
- * delayed.
+ * Lets production client code in one simulated process, such as {@code RaftGroup}, reach all peers
+ * of the group, although simulated nodes have no Pekko remoting.
+ *
+ * <p>Each running peer is registered in the process's {@link PeerRegistry} as if it were local,
+ * with an actor reference that forwards requests over the simulated network. Requests and replies
+ * between two processes can be lost or delayed.
  */
 final class PeersOnNetwork {
   private final SimulatedClient.Shared shared;
@@ -37,7 +39,10 @@ final class PeersOnNetwork {
     this.registry = PeerRegistry.get(node.system());
   }
 
-  /** Registers the peer if its actor runs, and unregisters it otherwise. */
+  /**
+   * Registers the given peer in this process if the peer's actor is running, and unregisters it
+   * otherwise.
+   */
   void updateReference(PeerId id) {
     var isReachable = shared.processes().reachable(id).isPresent();
     if (isReachable && !registered.containsKey(id)) {
@@ -49,9 +54,12 @@ final class PeersOnNetwork {
   }
 
   private void send(PeerId to, RaftMessage message) {
-    if (message instanceof ReadBatch batch) { // A batch never leaves its process.
+    // Send the reads one by one, because a ReadBatch is only used within one process.
+    if (message instanceof ReadBatch batch) {
       batch.reads().take().forEach(read -> send(to, read));
-    } else if (!(message instanceof GetLeadership) || to.equals(node.peer())) { // It stays, too.
+      // GetLeadership is also only used within one process, so it is dropped if it is addressed to
+      // another process.
+    } else if (!(message instanceof GetLeadership) || to.equals(node.peer())) {
       carry(node.peer(), to, () -> deliver(to, message));
     }
   }

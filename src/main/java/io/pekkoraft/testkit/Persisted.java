@@ -6,13 +6,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a {@link ProbedPeer} has on its disk: the persistent state of Figure 2.
+ * The persistent state of a {@link ProbedPeer}, as defined in Figure 2 of the Raft paper. A test
+ * uses this record to set the state with which the peer starts, and to inspect what the peer has
+ * stored.
  *
- * @param votedFor the candidate that got the peer's vote in {@code currentTerm}
- * @param log the entries from index 1 on; after a snapshot, only those that it has not replaced
+ * @param currentTerm the latest term that the peer has seen
+ * @param votedFor the candidate for which the peer voted in {@code currentTerm}, or empty if the
+ *     peer has not voted in that term
+ * @param log the log entries, starting at index 1. After a snapshot, the list contains only the
+ *     entries that the snapshot has not replaced
  */
 public record Persisted(Term currentTerm, Optional<PeerId> votedFor, List<Rpc.Entry> log) {
   /**
+   * Creates a persistent state with a copy of {@code log}.
+   *
    * @throws IllegalArgumentException if the terms of the entries decrease, or exceed {@code
    *     currentTerm}
    */
@@ -31,17 +38,28 @@ public record Persisted(Term currentTerm, Optional<PeerId> votedFor, List<Rpc.En
     }
   }
 
-  /** The state of a peer that has not voted in its term, and has an empty log. */
+  /**
+   * Returns the state of a peer that is in {@code currentTerm}, has not voted in that term, and has
+   * an empty log.
+   */
   public static Persisted inTerm(Term currentTerm) {
     return new Persisted(currentTerm, Optional.empty(), List.of());
   }
 
-  /** The same state with a vote for {@code candidate}. */
+  /**
+   * Returns a copy of this state in which the peer has voted for {@code candidate} in the current
+   * term.
+   */
   public Persisted withVote(PeerId candidate) {
     return new Persisted(currentTerm, Optional.of(candidate), log);
   }
 
-  /** The same state with these entries as its whole log. */
+  /**
+   * Returns a copy of this state whose log consists of the given entries.
+   *
+   * @throws IllegalArgumentException if the terms of the entries decrease, or exceed the current
+   *     term
+   */
   public Persisted withLog(Rpc.Entry... entries) {
     return new Persisted(currentTerm, votedFor, List.of(entries));
   }

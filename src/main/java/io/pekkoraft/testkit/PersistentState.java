@@ -22,8 +22,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A peer's persistent state (Figure 2), its group id and its configurations, derived from the
- * events on its disk.
+ * The model that the {@link Oracles} keep of one peer's disk: the persistent state of Figure 2 of
+ * the Raft paper, the group id, and the configurations. The model is built by applying each journal
+ * event when the simulated disk syncs it, so it contains only durable state.
+ *
+ * <p>A <em>position</em> is the term and index of a log entry. The <em>incarnation</em> identifies
+ * the life of a peer on one disk, so that the group can recognize a peer that has returned with an
+ * empty disk.
  */
 final class PersistentState {
   private final List<LogEntry> entries = new ArrayList<>();
@@ -31,7 +36,7 @@ final class PersistentState {
   private LogPosition base = LogPosition.ORIGIN;
   private Term term = Term.ZERO;
 
-  /** The positions that the last write truncated or compacted. */
+  /** The positions that the last write removed from the log by truncation or compaction. */
   private final Set<LogPosition> removed = new HashSet<>();
 
   private final TreeMap<LogIndex, Configuration> configurations = new TreeMap<>();
@@ -42,15 +47,18 @@ final class PersistentState {
   private Optional<Incarnation> incarnation = Optional.empty();
 
   /**
-   * @param founders the configuration that applies until an event on the disk sets another one
+   * Creates the model of a disk that has no events yet.
+   *
+   * @param founders the initial configuration, which applies until an event on the disk sets
+   *     another configuration
    */
   PersistentState(Configuration founders) {
     configurations.put(LogIndex.ZERO, founders);
   }
 
   /**
-   * The state of an empty disk that has replaced a lost disk. Its incarnation is one that the group
-   * does not know.
+   * Returns the model of an empty disk that has replaced a lost disk. The model has a placeholder
+   * incarnation that the group does not know.
    */
   static PersistentState ofEmptyDisk() {
     var state = new PersistentState(Configuration.NONE);
@@ -58,7 +66,10 @@ final class PersistentState {
     return state;
   }
 
-  /** Called before the events of a write are applied. */
+  /**
+   * Marks the start of a new journal write, and forgets the positions that the previous write
+   * removed. Called before the events of the write are applied.
+   */
   void beginWrite() {
     removed.clear();
   }
@@ -95,7 +106,8 @@ final class PersistentState {
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
       var snapshotIndex = compacted.snapshot().position().index();
-      // An installed snapshot may replace conflicting entries, so remove their configurations.
+      // Remove the configurations after the snapshot's own configuration, up to the snapshot's
+      // index, because an installed snapshot may replace conflicting entries.
       configurations.headMap(snapshotIndex, true).tailMap(included.version(), false).clear();
       configurations.put(included.version(), included.configuration());
     }
@@ -118,7 +130,10 @@ final class PersistentState {
     isIncomplete = true;
   }
 
-  /** Whether the end of the log or the snapshot in effect is lost. */
+  /**
+   * Returns true if the peer has lost the end of its log and has not been repaired, or if its
+   * current snapshot is missing from {@code files}.
+   */
   boolean isDamaged(SimulatedSnapshots files) {
     return isIncomplete || snapshot.filter(id -> !files.contains(id)).isPresent();
   }
@@ -131,20 +146,23 @@ final class PersistentState {
     return hasIncarnationMismatch;
   }
 
-  /** The last configuration in the log, committed or not (§6). */
+  /** Returns the last configuration in the log, whether or not it is committed (§6). */
   Configuration configuration() {
     return configurations.lastEntry().getValue();
   }
 
-  /** The configuration in use at {@code index}, and all later ones. */
+  /**
+   * Returns the configuration that is in effect at {@code index}, followed by all later
+   * configurations.
+   */
   Stream<Configuration> configurationsFrom(LogIndex index) {
     var inUse = configurations.floorKey(index);
     return configurations.tailMap(inUse == null ? index : inUse, true).values().stream();
   }
 
   /**
-   * The version (the log index) of the last configuration before {@code index}, or 0 if there is
-   * none.
+   * Returns the version (the log index) of the last configuration before {@code index}, or 0 if
+   * there is no such configuration.
    */
   LogIndex versionBefore(LogIndex index) {
     var before = configurations.lowerKey(index);
@@ -152,8 +170,9 @@ final class PersistentState {
   }
 
   /**
-   * Whether the configuration names the incarnation of this disk for {@code peer}. Also true if the
-   * configuration names no incarnation for the peer, or if the disk's incarnation is unknown.
+   * Returns true if the incarnation that the configuration records for {@code peer} is the
+   * incarnation of this disk. Also returns true if the configuration records no incarnation for the
+   * peer, or if the disk's incarnation is unknown.
    */
   boolean isKnownTo(Configuration configuration, PeerId peer) {
     var named = configuration.incarnationOf(peer);
@@ -178,16 +197,16 @@ final class PersistentState {
   }
 
   /**
-   * Whether this vote was ever written to the disk. Votes of older terms count, because one write
-   * may contain both a vote and a newer term.
+   * Returns true if a vote for {@code candidate} in the given term was ever written to this disk.
+   * Votes of older terms count, because one write may contain both a vote and a newer term.
    */
   boolean holdsVote(Term inTerm, PeerId candidate) {
     return candidate.equals(votes.get(inTerm));
   }
 
   /**
-   * Whether the log held the position at any moment of the last write. One write may both append
-   * and truncate an entry.
+   * Returns true if the log contained the position at any point during the last write. This differs
+   * from {@link #holds}, because one write may both append and truncate an entry.
    */
   boolean heldInLastWrite(LogPosition position) {
     return holds(position) || removed.contains(position);
@@ -202,8 +221,9 @@ final class PersistentState {
   }
 
   /**
-   * Whether the position is in the log or in the snapshot. For an index within the snapshot, the
-   * term is not compared, because a snapshot holds only committed entries.
+   * Returns true if the position is in the log or is covered by the snapshot. For an index that
+   * lies before the last compacted entry, the term is not compared, because a snapshot contains
+   * only committed entries.
    */
   boolean holds(LogPosition position) {
     return base.index().isAfter(position.index())

@@ -18,11 +18,15 @@ import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The actor of a {@link ProbedPeer}, from one start to its stop. It lets the test's thread wait
- * until the peer is idle, and passes a failure of the peer on to that thread.
+ * Runs the peer actor of a {@link ProbedPeer}, from one start until the actor stops. This class
+ * lets the test's thread wait until the peer is idle, and rethrows a failure of the peer on that
+ * thread.
  */
 final class ProbedActor {
-  /** Only a state machine that blocks makes a test wait this long. It is real time. */
+  /**
+   * The maximum time, in seconds of real time, for which the test's thread waits for the peer. The
+   * limit is expected to be reached only if a handler of the state machine blocks.
+   */
   private static final long TIMEOUT_SECONDS = 60;
 
   private static final AtomicLong COUNT = new AtomicLong();
@@ -32,9 +36,12 @@ final class ProbedActor {
   private final ActorRef<RaftMessage> ref;
 
   /**
-   * Goes round through the mailbox until no other message has been handled during a round.
+   * A marker message that detects when the peer is idle. The actor keeps sending the marker to
+   * itself until it has handled no other message between two arrivals of the marker, and then
+   * completes {@code idle}.
    *
-   * @param handledBefore the number of handled messages when this round began
+   * @param handledBefore the number of messages that the peer had handled when the marker was sent,
+   *     or -1 for the first marker
    */
   private record AwaitIdle(long handledBefore, CompletableFuture<Void> idle)
       implements RaftMessage {}
@@ -53,14 +60,22 @@ final class ProbedActor {
     ref.tell(message);
   }
 
-  /** Waits until the peer has handled its mailbox, and all that it has sent to itself meanwhile. */
+  /**
+   * Waits until the peer has handled all messages in its mailbox, including the messages that it
+   * sends to itself in the meantime.
+   */
   void awaitIdle() {
     var idle = new CompletableFuture<Void>();
     ref.tell(new AwaitIdle(-1, idle));
     await(idle);
   }
 
-  /** Waits for something that the peer does. */
+  /**
+   * Waits until the peer completes {@code result}, and returns the value.
+   *
+   * @throws AssertionError if the peer has failed or does not respond in time
+   * @throws IllegalStateException if the peer has stopped without completing {@code result}
+   */
   <T> T await(CompletableFuture<T> result) {
     waitFor(CompletableFuture.anyOf(result, failed, stopped));
     if (failed.isDone()) {
@@ -108,7 +123,8 @@ final class ProbedActor {
         return peer.start(context);
       } catch (RuntimeException | Error e) {
         failed.completeExceptionally(e);
-        stopped.complete(null); // An actor that fails to start gets no PostStop.
+        // Record the stop here, because an actor that fails to start receives no PostStop signal.
+        stopped.complete(null);
         throw e;
       }
     }

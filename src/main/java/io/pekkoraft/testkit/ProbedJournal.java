@@ -13,8 +13,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * The journal of a {@link ProbedPeer}, in memory. It stores a write at once on the peer's thread,
- * so the peer is idle whenever its mailbox is empty. The test's thread uses it too.
+ * The in-memory journal of a {@link ProbedPeer}. Unless the test has stalled it, the journal
+ * completes each write synchronously on the peer's thread, so the peer is idle whenever its mailbox
+ * is empty. The methods are synchronized because the test's thread also uses the journal.
  */
 final class ProbedJournal implements PeerPersistence.Factory {
   private final List<PeerEvent> events = new ArrayList<>();
@@ -22,7 +23,10 @@ final class ProbedJournal implements PeerPersistence.Factory {
   private final RpcTranslation translation;
   private boolean isStalled;
 
-  /** Begins with the events of a peer that has founded its group and reached {@code state}. */
+  /**
+   * Creates a journal with the events of a peer that has bootstrapped its group with the
+   * configuration {@code founders} and has reached {@code state}.
+   */
   ProbedJournal(Configuration founders, Persisted state, RpcTranslation translation) {
     this.translation = translation;
     events.add(new PeerEvent.PeerCreated(RpcTranslation.INCARNATION));
@@ -36,7 +40,10 @@ final class ProbedJournal implements PeerPersistence.Factory {
     }
   }
 
-  /** Recovers a peer that starts. The stalled writes of its predecessor are lost. */
+  /**
+   * Replays the journal to a peer that is starting, and returns the reference to which the peer
+   * sends its writes. Any writes that were stalled before the restart are lost.
+   */
   @Override
   public synchronized ActorRef<PeerPersistence.Command> spawn(
       ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher) {

@@ -34,7 +34,8 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * One real peer, whose other peers are played by probes of Pekko's test kit.
+ * Runs one real Raft peer, while probes of Pekko's test kit play the other peers of its group. A
+ * test sends individual Raft messages to the peer, and checks the peer's replies and stored state.
  *
  * <pre>{@code
  * TestProbe<Rpc> p2 = kit.createTestProbe();
@@ -45,14 +46,16 @@ import org.apache.pekko.serialization.SerializationExtension;
  * assertThat(p1.persisted().votedFor()).contains(P2);
  * }</pre>
  *
- * <p>The peer is the actor that runs in production. It starts as a follower in a group that is
- * already founded, and its disk is in memory. Give the actor system {@code ManualTime.config()}, or
- * the peer starts elections in real time while the test runs. The probes receive each {@link Rpc}.
- * The peer's other messages, such as those of snapshots and leadership transfers, are lost.
+ * <p>The peer is the same actor that runs in production. It starts as a follower in a group that
+ * has already been bootstrapped, and its disk is kept in memory. Configure the actor system with
+ * {@code ManualTime.config()}, because the peer otherwise starts elections in real time while the
+ * test runs. The probes receive the messages that have an {@link Rpc} type. The peer's other
+ * messages, such as those for snapshots and leadership transfers, are dropped.
  *
- * <p>Each method returns when the peer has handled all its messages, including those of timers that
- * have fired. If the peer has failed, for example because it saw two leaders in one term, they
- * throw an {@link AssertionError} with that cause until {@link #restart}. Use it from one thread.
+ * <p>Each method returns only after the peer has handled all its messages, including the messages
+ * of timers that have fired. If the peer has failed, for example because it saw two leaders in one
+ * term, the methods that interact with it throw an {@link AssertionError} with that cause until
+ * {@link #restart} is called. Use a {@code ProbedPeer} from one thread only.
  */
 public final class ProbedPeer implements AutoCloseable {
   private static final String GROUP = "probed";
@@ -67,7 +70,10 @@ public final class ProbedPeer implements AutoCloseable {
   private final ProbedJournal journal;
   private final SimulatedSnapshots snapshots = new SimulatedSnapshots(() -> false);
 
-  /** A fixed seed gives each run of a test the same election timeouts. */
+  /**
+   * The source of the peer's random numbers. The seed is fixed, so that each run of a test has the
+   * same election timeouts.
+   */
   private final SplittableRandom random = new SplittableRandom(1);
 
   private ProbedActor actor;
@@ -90,15 +96,18 @@ public final class ProbedPeer implements AutoCloseable {
   }
 
   /**
-   * Begins to describe a peer.
+   * Returns a builder for a peer with the given id.
    *
-   * @param machine creates the state machine; called again for each restart
+   * @param machine creates the state machine, and is called again for each restart
    */
   public static Builder of(PeerId id, Supplier<? extends StateMachine<?>> machine) {
     return new Builder(id, machine);
   }
 
-  /** The group, the disk and the settings with which a peer starts. */
+  /**
+   * A builder that sets the other peers of the group, the initial content of the disk, and the
+   * settings of a {@link ProbedPeer}.
+   */
   public static final class Builder {
     private final PeerId id;
     private final Supplier<? extends StateMachine<?>> machine;
@@ -112,7 +121,8 @@ public final class ProbedPeer implements AutoCloseable {
     }
 
     /**
-     * Adds the voter {@code other} to the group. {@code probe} receives what the peer sends to it.
+     * Adds the voter {@code other} to the group. The messages that the real peer sends to {@code
+     * other} are delivered to {@code probe}.
      *
      * @throws IllegalArgumentException if the group already has a peer with that id
      */
@@ -126,16 +136,19 @@ public final class ProbedPeer implements AutoCloseable {
       return this;
     }
 
-    /** Sets what the peer finds on its disk. By default, it is in term 0 and has an empty log. */
+    /**
+     * Sets the term, vote and log that are on the peer's disk when it starts. By default, the peer
+     * is in term 0 and has an empty log.
+     */
     public Builder withPersisted(Persisted state) {
       persisted = requireNonNull(state, "state must not be null");
       return this;
     }
 
     /**
-     * Replaces settings of the actor system.
+     * Overrides, for this peer, the Pekko Raft settings in the actor system's configuration.
      *
-     * @param overrides settings without the prefix {@code pekko-raft}
+     * @param overrides the settings, without the prefix {@code pekko-raft}
      */
     public Builder withSettings(Config overrides) {
       settings = requireNonNull(overrides, "overrides must not be null");
@@ -143,7 +156,7 @@ public final class ProbedPeer implements AutoCloseable {
     }
 
     /**
-     * Starts the peer, and waits until it has read its disk.
+     * Starts the peer, and waits until it has recovered its state from its disk.
      *
      * @throws IllegalArgumentException if a setting is invalid
      */
@@ -153,32 +166,38 @@ public final class ProbedPeer implements AutoCloseable {
   }
 
   /**
-   * Delivers a message of another peer.
+   * Delivers a message from another peer, and waits until this peer has handled it.
    *
-   * @throws IllegalArgumentException if the terms of entries decrease or exceed the leader's term
+   * @throws IllegalArgumentException if the terms of the entries in the message decrease, or exceed
+   *     the leader's term
    */
   public void tell(Rpc message) {
     deliver(translation.toPeer(requireNonNull(message, "message must not be null")));
   }
 
-  /** Delivers a message of a client, such as {@link ClientMessage.Propose}. */
+  /**
+   * Delivers a client's message, such as {@link ClientMessage.Propose}, and waits until the peer
+   * has handled it.
+   */
   public void tell(ClientMessage message) {
     deliver(requireNonNull(message, "message must not be null"));
   }
 
   private void deliver(RaftMessage message) {
-    actor.awaitIdle(); // The message must not overtake the effects of a timer that has fired.
+    // Wait first, so that the message does not overtake the effects of a timer that has already
+    // fired.
+    actor.awaitIdle();
     actor.tell(message);
     actor.awaitIdle();
   }
 
-  /** The term, the vote and the log that a restart would find now. */
+  /** Returns the term, vote and log that the peer would recover if it were restarted now. */
   public Persisted persisted() {
     actor.awaitIdle();
     return journal.persisted();
   }
 
-  /** The peer's role, and the rest of what it has in memory, such as the commit index. */
+  /** Returns the peer's in-memory status, such as its role and its commit index. */
   public RaftStatus status() {
     actor.awaitIdle();
     var status = new CompletableFuture<RaftStatus>();
@@ -186,28 +205,37 @@ public final class ProbedPeer implements AutoCloseable {
     return actor.await(status);
   }
 
-  /** Lets no write finish until {@link #resumeDisk}, which shows what waits for the disk. */
+  /**
+   * Prevents journal writes from completing until {@link #resumeDisk} is called. A test can use
+   * this to check that the peer does not send a reply before the corresponding write is durable.
+   */
   public void stallDisk() {
     actor.awaitIdle();
     journal.setStalled(true);
   }
 
-  /** Finishes the stalled writes, and all later ones at once. */
+  /**
+   * Completes the writes that {@link #stallDisk} has delayed, and lets later writes complete
+   * immediately.
+   */
   public void resumeDisk() {
     journal.setStalled(false);
     actor.awaitIdle();
   }
 
   /**
-   * Crashes the peer, and starts it again from what it has {@linkplain #persisted persisted}.
-   * Stalled writes are lost, and the disk works again.
+   * Simulates a crash of the peer, and starts the peer again from the state that it has {@linkplain
+   * #persisted persisted}. Stalled writes are lost, and the disk is no longer stalled.
    */
   public void restart() {
     actor.stop();
     start();
   }
 
-  /** Stops the peer. It also stops with its actor system. */
+  /**
+   * Stops the peer. Calling this method is optional, because the peer also stops when its actor
+   * system terminates.
+   */
   @Override
   public void close() {
     actor.stop();
@@ -234,7 +262,9 @@ public final class ProbedPeer implements AutoCloseable {
             PeerFactory.create(
                 system, GROUP, id, founders, machine.get(), settings, environment, journal));
     while (status().role() == RaftStatus.Role.RECOVERING) {
-      Thread.yield(); // Another actor reads the snapshot.
+      // Poll until recovery is complete. An idle peer may still be recovering, because another
+      // actor reads its snapshot.
+      Thread.yield();
     }
   }
 

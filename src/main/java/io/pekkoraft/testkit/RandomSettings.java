@@ -4,8 +4,9 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import java.util.random.RandomGenerator;
 
 /**
- * Generates random settings for peers, as HOCON text. The limits are often so low that a simulated
- * run reaches them.
+ * Generates random peer settings, as HOCON text, for the randomized runs of {@link Chaos}. Limits
+ * are often set so low that a short simulated run reaches them, which exercises code that the
+ * default settings rarely would.
  */
 final class RandomSettings {
   private RandomSettings() {}
@@ -20,8 +21,9 @@ final class RandomSettings {
   }
 
   /**
-   * Random timeouts and lease settings for one peer. The result may differ from the other peers'
-   * {@code settings}, to simulate a rolling restart with new settings.
+   * Returns random timeouts and a random lease setting for one peer, derived from the {@code
+   * settings} of the other peers. The result may differ from those settings, which simulates a
+   * rolling restart with a changed configuration.
    */
   static String differentFrom(PeerSettings settings, RandomGenerator random) {
     var heartbeatNanos = settings.heartbeatInterval().toNanos();
@@ -54,7 +56,10 @@ final class RandomSettings {
             oneOf(random, 300, 5000));
   }
 
-  /** Timeouts close to the latency of messages and writes, so that leaders change often. */
+  /**
+   * Returns heartbeat and election timeouts that are close to the latency of messages and disk
+   * writes, so that the leader changes often.
+   */
   private static String shortTimeouts(RandomGenerator random) {
     var heartbeatMillis = 2 + random.nextInt(20);
     return """

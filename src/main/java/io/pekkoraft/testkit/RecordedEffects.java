@@ -11,8 +11,12 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The timers and published values of an effect as text, for {@link Evolution}. Each has one line:
- * its kind, its arguments, and last its serialized command or value in Base64.
+ * Converts the timer changes and published values of an effect to text, which {@link Evolution}
+ * records and later compares with the effect that a newer release computes.
+ *
+ * <p>Each timer change and published value is one line. The line starts with the kind ({@code
+ * start}, {@code start-at}, {@code cancel} or {@code publish}), followed by the arguments. Except
+ * for {@code cancel}, the last field is the serialized command or value in Base64.
  */
 record RecordedEffects(CommandCodec codec) {
   private static final String CANCEL = "cancel ";
@@ -37,7 +41,11 @@ record RecordedEffects(CommandCodec codec) {
     return Base64.getEncoder().encodeToString(codec.encode(value).toArray());
   }
 
-  /** Each line with its command or value as this release reads it. */
+  /**
+   * Parses lines into a form that can be compared with {@code equals}. For each line, the result
+   * holds the leading text and, if the line has one, the command or value as the current release
+   * deserializes it.
+   */
   List<List<Object>> read(List<String> lines) {
     return lines.stream().map(this::read).toList();
   }

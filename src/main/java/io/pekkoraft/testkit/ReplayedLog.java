@@ -11,24 +11,35 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * Applies the commands of a simulated group to a state machine of its own, each with the context
- * that it had in the log. So it knows the result of each command, and the state at every index.
+ * A reference copy of a simulated group's state machine, against which the results that clients
+ * have received are checked (see {@link LogOrderCheck} and {@link MonotonicReads}).
+ *
+ * <p>When the first peer applies a command, this class applies the command to its own instance of
+ * the state machine, with the context that the command had in the log. It keeps the result of each
+ * command and the state at every log index.
+ *
+ * <p>A test may deploy several <em>releases</em> of the state machine. Each release implements a
+ * range of state machine versions, and each command is applied by a release that implements the
+ * version in the command's context.
  */
 final class ReplayedLog {
   private final TreeMap<Long, Object> states = new TreeMap<>();
   private final List<Step> steps = new ArrayList<>();
 
-  /** The command handler of each release, by the oldest version that the release implements. */
+  /**
+   * The command handler of each release, keyed by the oldest state machine version that the release
+   * implements.
+   */
   private final TreeMap<Integer, CommandHandler<Object>> handlers = new TreeMap<>();
 
   private QueryHandler<Object> queryHandler;
   private int version;
 
   /**
-   * A command that took effect.
+   * A command that took effect, together with its result.
    *
-   * @param after the position of the last call or return in the history before its first
-   *     application
+   * @param after the position in the clients' history of the last call or return that was recorded
+   *     before any peer applied the command
    */
   record Step(AppliedCommand applied, Object result, long after) {
     long index() {
@@ -46,7 +57,10 @@ final class ReplayedLog {
     states.put(0L, machine.emptyState());
   }
 
-  /** Uses the newest release for all versions that it implements. */
+  /**
+   * Registers a release of the state machine that a test has deployed. The newest release answers
+   * all queries, and is preferred to an older release that has the same oldest version.
+   */
   void deployed(StateMachine<?> machine) {
     if (machine.version() > version) {
       use(machine);
@@ -55,14 +69,14 @@ final class ReplayedLog {
     }
   }
 
-  @SuppressWarnings("unchecked") // All releases have the same class of states.
+  @SuppressWarnings("unchecked") // All releases use the same state class.
   private void use(StateMachine<?> machine) {
     handlers.put(machine.oldestVersion(), handlerOf(machine));
     queryHandler = (QueryHandler<Object>) machine.queryHandler();
     version = machine.version();
   }
 
-  @SuppressWarnings("unchecked") // All releases have the same class of states.
+  @SuppressWarnings("unchecked") // All releases use the same state class.
   private static CommandHandler<Object> handlerOf(StateMachine<?> machine) {
     return (CommandHandler<Object>) machine.commandHandler();
   }
@@ -79,20 +93,24 @@ final class ReplayedLog {
       states.put(step.index(), effect.newState().orElse(before));
       steps.add(step);
     } catch (Exception | AssertionError e) {
-      // The handler is not deterministic, which StateOracle reports with more detail.
+      // Ignore the failure. The command succeeded on a peer, so the handler is not deterministic,
+      // which StateOracle reports in more detail.
     } catch (StackOverflowError e) {
-      // The handlers of some tests throw this error at random. A peer has already applied the
-      // command, so a retry can succeed.
+      // Retry, because the handlers of some tests throw this error at random. A peer has already
+      // applied the command, so a retry can succeed.
       apply(applied, after);
     }
   }
 
-  /** The commands that took effect, in the order of the log. */
+  /** Returns the commands that took effect, in log order. */
   List<Step> steps() {
     return steps;
   }
 
-  /** The lowest index, at or after {@code from}, at whose state the query has this result. */
+  /**
+   * Returns the lowest log index, at or after {@code from}, at which the state answers {@code
+   * query} with {@code result}. Returns empty if there is no such index.
+   */
   OptionalLong firstIndexWithResult(long from, Query<?> query, Object result) {
     for (var state : states.tailMap(states.floorKey(from)).entrySet()) {
       if (answers(state.getValue(), query, result)) {
@@ -106,7 +124,8 @@ final class ReplayedLog {
     try {
       return result.equals(queryHandler.answer(state, query));
     } catch (Exception | AssertionError e) {
-      return false; // The query fails in this state, so it was answered from another one.
+      // The query fails in this state, so the result must have come from another state.
+      return false;
     }
   }
 }

@@ -7,9 +7,11 @@ import io.pekkoraft.testkit.linearizability.History;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A command or query that a client sent, and its outcome.
+ * A command or query that a client has sent in a simulation, together with its outcome. Methods
+ * such as {@link Cluster#propose} return a request without waiting for the reply. The test then
+ * advances virtual time and checks {@link #outcome}.
  *
- * @param <R> the type of its result
+ * @param <R> the type of the result
  */
 public final class Request<R> {
   private final Object message;
@@ -18,8 +20,10 @@ public final class Request<R> {
   private StatusReply<R> reply;
 
   /**
-   * @param process the process to which the test handed the request, or null if the peer can't be
-   *     reached. If the process ends before the reply, the outcome is unknown.
+   * Creates a request that has not been answered yet.
+   *
+   * @param process the process to which the test handed the request, or null if the peer cannot be
+   *     reached. If the process is killed before the reply arrives, the outcome is unknown.
    */
   Request(Object message, Node process, History.Call call) {
     this.message = message;
@@ -27,15 +31,15 @@ public final class Request<R> {
     this.call = call;
   }
 
-  /** The outcome of a request, as the client knows it. */
+  /** The outcome of a request, from the client's point of view. */
   public enum Outcome {
     /** No reply has arrived yet. */
     PENDING,
-    /** The result has arrived. */
+    /** The request has succeeded, and its result has arrived. */
     DONE,
-    /** The command has certainly had no effect. */
+    /** The request was rejected or has failed, and has definitely had no effect. */
     REFUSED,
-    /** The command may have taken effect, or may still do so. */
+    /** The client has no result, but the command may have taken effect or may still do so. */
     UNKNOWN
   }
 
@@ -53,8 +57,8 @@ public final class Request<R> {
   }
 
   /**
-   * Fails the run if the command has no serializer. Otherwise the test would only see that the
-   * group makes no progress.
+   * Fails the run if the command was rejected because it cannot be serialized. Without this check,
+   * the test would only see that the group makes no progress.
    */
   private void requireSerializable() {
     if (reply.isError()
@@ -64,17 +68,20 @@ public final class Request<R> {
     }
   }
 
-  /** The {@link io.pekkoraft.Command} or {@link Query}. */
+  /** Returns the {@link io.pekkoraft.Command} or {@link Query} that was sent. */
   public Object message() {
     return message;
   }
 
-  /** Whether {@link #message} is a query. */
+  /** Returns true if {@link #message} is a query, and false if it is a command. */
   public boolean isRead() {
     return message instanceof Query;
   }
 
-  /** The outcome so far. Virtual time must advance for it to change. */
+  /**
+   * Returns the outcome so far. A pending request makes progress only while the test runs the
+   * simulation, for example with {@link Cluster#runFor}.
+   */
   public Outcome outcome() {
     if (reply == null) {
       return process.isAlive() ? Outcome.PENDING : Outcome.UNKNOWN;
@@ -89,9 +96,9 @@ public final class Request<R> {
   }
 
   /**
-   * The state machine's result.
+   * Returns the result that the state machine produced for this request.
    *
-   * @throws IllegalStateException unless the outcome is {@link Outcome#DONE}
+   * @throws IllegalStateException if the outcome is not {@link Outcome#DONE}
    */
   public R result() {
     if (outcome() != Outcome.DONE) {

@@ -13,25 +13,36 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message between a {@link ProbedPeer} and a probe that plays another peer. The requests have the
- * fields of Figure 2 of the Raft paper, in its order. A reply is a message of its own, so it also
- * names its sender. What real peers add, such as time stamps and heartbeat rounds, is left out.
+ * A Raft message between a {@link ProbedPeer} and a probe that plays another peer.
+ *
+ * <p>The requests have the fields that Figure 2 of the Raft paper lists, in the same order. A reply
+ * is a separate message, so it also names its sender. The additional fields that real peers
+ * exchange, such as timestamps and the numbers of heartbeat rounds, are omitted.
  */
 public sealed interface Rpc {
-  /** The sender's current term (§5.1). */
+  /** Returns the sender's current term (§5.1). */
   Term term();
 
-  /** Short for {@link Term#of}, to be imported statically. */
+  /**
+   * Returns the term with the given number. This is a shorthand for {@link Term#of}, intended for
+   * static import.
+   */
   static Term term(long value) {
     return Term.of(value);
   }
 
-  /** Short for {@link LogIndex#of}, to be imported statically. The first entry has index 1. */
+  /**
+   * Returns the log index with the given number. This is a shorthand for {@link LogIndex#of},
+   * intended for static import. The first entry of a log has index 1.
+   */
   static LogIndex index(long value) {
     return LogIndex.of(value);
   }
 
-  /** A candidate asks for a vote in {@code term} (§5.2), and names its last entry (§5.4.1). */
+  /**
+   * A candidate's request for a vote in {@code term} (§5.2). The request includes the index and
+   * term of the candidate's last log entry (§5.4.1).
+   */
   record RequestVote(Term term, PeerId candidateId, LogIndex lastLogIndex, Term lastLogTerm)
       implements Rpc {}
 
@@ -39,8 +50,8 @@ public sealed interface Rpc {
   record VoteReply(Term term, PeerId voterId, boolean voteGranted) implements Rpc {}
 
   /**
-   * A leader sends the entries that follow {@code prevLogIndex} (§5.3). Without entries, it is a
-   * heartbeat.
+   * A leader's request to append the entries that follow {@code prevLogIndex} (§5.3). A request
+   * without entries is a heartbeat.
    */
   record AppendEntries(
       Term term,
@@ -56,25 +67,28 @@ public sealed interface Rpc {
   }
 
   /**
-   * The reply to {@link AppendEntries} for a success.
+   * The reply of a follower that has accepted an {@link AppendEntries} request.
    *
-   * @param matchIndex the follower's log equals the leader's through this index, and is on disk
+   * @param matchIndex the index up to which the follower's log matches the leader's log and is
+   *     stored on disk
    */
   record AppendAccepted(Term term, PeerId followerId, LogIndex matchIndex) implements Rpc {}
 
   /**
-   * The reply to {@link AppendEntries} if the follower lacks the preceding entry, or knows a newer
-   * term.
+   * The reply of a follower that has rejected an {@link AppendEntries} request, because its log
+   * does not contain the preceding entry or because it has seen a newer term.
    *
-   * @param prevLogIndex that of the rejected request
-   * @param hint the follower's last entry that may equal the leader's, which tries there next
+   * @param prevLogIndex the {@code prevLogIndex} of the rejected request
+   * @param hint the position of the last entry in the follower's log that may match the leader's
+   *     log. The leader uses the hint to choose where to retry
    */
   record AppendRejected(Term term, PeerId followerId, LogIndex prevLogIndex, LogPosition hint)
       implements Rpc {}
 
   /**
-   * Before it becomes a candidate, a peer asks whether it could win the term after {@code term}
-   * (thesis §9.6). The receiver changes nothing.
+   * A request with which a peer asks, before it becomes a candidate, whether it could win an
+   * election in the term after {@code term} (thesis §9.6). The request does not change the
+   * receiver's state.
    */
   record PreVote(Term term, PeerId candidateId, LogIndex lastLogIndex, Term lastLogTerm)
       implements Rpc {}
@@ -82,17 +96,18 @@ public sealed interface Rpc {
   /**
    * The reply to {@link PreVote}.
    *
-   * @param requestTerm the term of that request
+   * @param requestTerm the {@code term} of the request that this message answers
    */
   record PreVoteReply(Term term, PeerId voterId, Term requestTerm, boolean voteGranted)
       implements Rpc {}
 
   /**
-   * An entry of the log. Entries are equal if their terms, commands and fired timers are.
+   * A Raft log entry as a test sees it. Two entries are equal if they have the same term, command
+   * and {@linkplain #firedTimer fired timer}.
    *
-   * <p>An entry that a real peer has sent or stored also has what the library has put into it, such
-   * as the leader's time. So a test can pass it on to another peer, which then reaches the same
-   * state.
+   * <p>An entry that a real peer has sent or stored also retains the data that the library added to
+   * it, such as the leader's timestamp. A test can therefore pass the entry on to another peer,
+   * which then reaches the same state.
    */
   final class Entry {
     private final Term term;
@@ -105,32 +120,37 @@ public sealed interface Rpc {
       this.original = original;
     }
 
-    /** An entry with a command, which needs a serializer. Compared by the command's equals. */
+    /**
+     * Creates an entry that contains a command. The command must have a serializer, and is compared
+     * by its {@code equals} method.
+     */
     public static Entry of(Term term, Command<?> command) {
       return new Entry(term, Optional.of(command), Optional.empty());
     }
 
-    /** An entry without a command. */
+    /** Creates a no-op entry, which contains no command. */
     public static Entry noOp(Term term) {
       return new Entry(term, Optional.empty(), Optional.empty());
     }
 
-    /** The term of the leader that created it. */
+    /** Returns the term of the leader that created this entry. */
     public Term term() {
       return term;
     }
 
     /**
-     * Empty in the entries that the library appends for itself: a new leader's no-op (§8), and
-     * those for sessions, timers, versions and membership.
+     * Returns the command in this entry. The result is empty for the entries that the library
+     * appends for its own purposes: a new leader's no-op (§8), and the entries for sessions,
+     * timers, state machine versions and membership.
      */
     public Optional<Command<?>> command() {
       return command;
     }
 
     /**
-     * The name of the timer that this entry fires. The timer's command is not in the entry, because
-     * each peer has kept it since the timer was started.
+     * Returns the name of the state machine timer that this entry fires, or empty if the entry does
+     * not fire a timer. The timer's command is not in the entry, because each peer has stored that
+     * command since the timer was started.
      */
     public Optional<String> firedTimer() {
       return original
@@ -138,7 +158,9 @@ public sealed interface Rpc {
           .map(it -> TimerEntry.of(it).name());
     }
 
-    /** Empty if a test has made the entry. */
+    /**
+     * Returns the log entry that a real peer sent or stored, or empty if a test created this entry.
+     */
     Optional<LogEntry> original() {
       return original;
     }

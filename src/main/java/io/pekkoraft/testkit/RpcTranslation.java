@@ -14,17 +14,25 @@ import java.util.Optional;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Translates between an {@link Rpc} and the message that real peers exchange. Thread-safe.
+ * Translates between the simplified {@link Rpc} messages that the probes of a {@link ProbedPeer}
+ * use and the {@code PeerMessage}s that real peers exchange. Fields that an {@code Rpc} does not
+ * have are filled with fixed values. This class is thread-safe.
  *
- * @param machineVersion the version of the state machine that the probes claim to have
+ * @param machineVersion the state machine version that the probes report in their acknowledgements
  */
 record RpcTranslation(Serialization serialization, int machineVersion) {
   static final GroupId GROUP_ID = GroupId.of(1);
 
-  /** A probe never loses its disk, so each keeps the first incarnation. */
+  /**
+   * The incarnation of all peers in a probed group. An incarnation identifies the life of a peer on
+   * one disk. These peers never lose their disks, so the value never changes.
+   */
   static final Incarnation INCARNATION = Incarnation.of(1);
 
-  /** A leader takes a reply with this round as one to its latest round. */
+  /**
+   * The heartbeat round number in the replies of probes. A leader treats a reply with this number
+   * as a reply to its latest heartbeat round.
+   */
   private static final long LATEST_ROUND = Long.MAX_VALUE;
 
   PeerEnvelope toPeer(Rpc rpc) {
@@ -62,7 +70,10 @@ record RpcTranslation(Serialization serialization, int machineVersion) {
         reply.voterId(), term, reply.requestTerm(), reply.voteGranted(), INCARNATION);
   }
 
-  /** Empty for a message that has no {@link Rpc}. */
+  /**
+   * Translates a real peer's message for a probe. Returns empty if no {@link Rpc} type corresponds
+   * to the message.
+   */
   Optional<Rpc> toProbe(PeerMessage message) {
     var term = message.term();
     var from = message.from();

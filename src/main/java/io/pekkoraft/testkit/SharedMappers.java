@@ -7,8 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperFactory;
 
 /**
- * Shares Jackson's object mappers between simulated nodes, because each new mapper would spend a
- * long time analyzing the command classes again.
+ * A factory that shares Jackson's object mappers between simulated nodes. Without sharing, each
+ * start of a node would create a new mapper, which would spend a long time analyzing the command
+ * classes again.
  */
 final class SharedMappers extends JacksonObjectMapperFactory {
   private final Map<String, ObjectMapper> mappers = new ConcurrentHashMap<>();

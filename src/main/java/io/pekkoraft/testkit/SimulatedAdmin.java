@@ -22,7 +22,10 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Sends the requests of an operator to a simulated group. */
+/**
+ * Sends an operator's requests, such as membership changes and leadership transfers, to a simulated
+ * group. Obtain it from {@link Cluster#admin}. Only the test's thread may use this class.
+ */
 public final class SimulatedAdmin {
   private final Cluster cluster;
   private final SimulatedClient.Shared shared;
@@ -33,9 +36,9 @@ public final class SimulatedAdmin {
   }
 
   /**
-   * Asks a leader to transfer leadership and does not wait.
+   * Asks the leader {@code from} to transfer its leadership, without waiting for the reply.
    *
-   * @param to the next leader, or empty if the leader may choose it
+   * @param to the transfer target, or empty to let the leader choose the target
    */
   public void transfer(PeerId from, Optional<PeerId> to) {
     cluster
@@ -49,8 +52,9 @@ public final class SimulatedAdmin {
   }
 
   /**
-   * Asks the peer to skip the first committed entry that it has not applied, and does not wait.
-   * Does nothing unless the peer is the leader and has such an entry.
+   * Asks the peer to skip the first committed entry that it has not applied, as an operator does
+   * when a command cannot be applied. This method does not wait for the reply. It does nothing
+   * unless the peer is the leader and has such an entry.
    */
   public void skipEntry(PeerId peer) {
     cluster.<RaftStatus>ask(
@@ -68,10 +72,10 @@ public final class SimulatedAdmin {
   }
 
   /**
-   * Asks a peer to change the configuration and does not wait.
+   * Asks a peer to change the membership of the group, without waiting for the reply.
    *
-   * @return a supplier of the reply. It returns empty until the reply has arrived, and an error if
-   *     the peer has stopped before it replied.
+   * @return a supplier of the reply. The supplier returns empty until the reply has arrived, and
+   *     returns an error if the peer stopped before it replied.
    */
   public Supplier<Optional<StatusReply<VersionedConfiguration>>> change(
       PeerId peer, MembershipChange change) {
@@ -95,22 +99,34 @@ public final class SimulatedAdmin {
             : replies.stream().findFirst();
   }
 
-  /** Makes the peers voters, and waits like {@link #changeMembership}. */
+  /**
+   * Adds the peers as voters, or promotes them if they are learners. Waits until the change is
+   * committed, as {@link #changeMembership} does.
+   */
   public void addVoters(Set<PeerId> peers) {
     changeEach(peers, MembershipChange::add);
   }
 
-  /** Makes the peers learners, and waits like {@link #changeMembership}. */
+  /**
+   * Adds the peers as learners, or demotes them if they are voters. Waits until the change is
+   * committed, as {@link #changeMembership} does.
+   */
   public void addLearners(Set<PeerId> peers) {
     changeEach(peers, MembershipChange::addLearner);
   }
 
-  /** Removes the peers from the group, and waits like {@link #changeMembership}. */
+  /**
+   * Removes the peers from the group. Waits until the change is committed, as {@link
+   * #changeMembership} does.
+   */
   public void removePeers(Set<PeerId> peers) {
     changeEach(peers, MembershipChange::remove);
   }
 
-  /** Requests one change that applies {@code step} to all the peers. */
+  /**
+   * Builds a single membership change by applying {@code step} for each of the peers, and waits
+   * until that change is committed.
+   */
   private void changeEach(
       Set<PeerId> peers, BiFunction<MembershipChange, PeerId, MembershipChange> step) {
     changeMembership(
@@ -124,11 +140,12 @@ public final class SimulatedAdmin {
   }
 
   /**
-   * Changes the membership and waits until the change is committed, for up to a minute of virtual
-   * time. The request is repeated after a refusal or a change of leader.
+   * Changes the membership of the group, and waits until the change is committed. The request is
+   * retried if it is rejected or if the leader changes.
    *
-   * @param build builds the change from an empty one, for example {@code change ->
+   * @param build builds the change from an empty change, for example {@code change ->
    *     change.add(fresh).remove(old)}
+   * @throws AssertionError if the change is not committed within one minute of virtual time
    */
   public void changeMembership(UnaryOperator<MembershipChange> build) {
     var wanted =

@@ -27,12 +27,20 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
-/** A simulated client process that runs the production {@link RaftClientActor}. */
+/**
+ * A simulated client process that runs the production code behind {@code RaftClient}. The client
+ * opens a session, finds the leader, and resends unanswered commands, which the group applies at
+ * most once. Create it with {@link Cluster#newClient}.
+ *
+ * <p>The client's requests and their replies travel over the simulated network, so they can be lost
+ * or delayed. Only the test's thread may use this class.
+ */
 public final class SimulatedClient {
   private final Shared shared;
 
   /**
-   * Session reads may be stale, so they are not in the history whose linearizability is checked.
+   * A separate history for reads with session consistency. Such reads may be stale, so they must
+   * not be in the history whose linearizability is checked.
    */
   private final History sessionReads = new History();
 
@@ -40,21 +48,28 @@ public final class SimulatedClient {
   private final Set<SerialNumber> sent = new HashSet<>();
 
   /**
-   * The position of each command among those of this client; empty if the same object was proposed
-   * twice, so that a message does not show which of the two it carries.
+   * For each command object, its position in the order in which this client proposed its commands.
+   * The value is empty if the same object was proposed more than once, because a message then does
+   * not show which of the proposals it belongs to.
    */
   private final Map<Command<?>, OptionalLong> positions = new IdentityHashMap<>();
 
   private final Node node;
   private final ActorSystem<RaftClientRequest> client;
 
-  /** The index up to which this client has seen all writes. */
+  /**
+   * The log index up to which this client has seen all writes. The result of a later session read
+   * must not be older than this index.
+   */
   private long seenIndex;
 
   private boolean dropsReplies;
   private boolean dropsRequests;
 
-  /** The objects that all clients of a simulation share. */
+  /**
+   * The parts of a simulation that all simulated clients, subscribers and application processes
+   * share.
+   */
   record Shared(
       World world,
       Trace trace,
@@ -105,7 +120,9 @@ public final class SimulatedClient {
         if (!dropsRequests) {
           shared.network().carry(node.peer(), to, () -> deliver(to, message));
         }
-        return true; // Over a network, the client can't tell whether the peer received the request.
+        // Always report the request as sent, because over a network the client cannot tell whether
+        // the peer received it.
+        return true;
       }
     };
   }
@@ -117,7 +134,8 @@ public final class SimulatedClient {
     }
     if (message instanceof ClientMessage.ProposeOnce<?> once) {
       var number = once.number();
-      // lowestUnanswered may change when a command is sent again, so it is replaced by a constant.
+      // Replace lowestUnanswered with a constant for this comparison, because its value may change
+      // when the same command is sent again.
       var isNew = sent.add(new SerialNumber(number.session(), number.sequence(), 1));
       count(isNew ? "sent" : "sent again");
       positions
@@ -165,7 +183,10 @@ public final class SimulatedClient {
         : message.getClass().getSimpleName();
   }
 
-  /** Sends a command and does not wait for the reply. */
+  /**
+   * Sends a command without waiting for the reply. The returned request shows the outcome as
+   * virtual time advances.
+   */
   public <R> Request<R> propose(Command<R> command) {
     positions.merge(
         command, OptionalLong.of(positions.size() + 1), (first, second) -> OptionalLong.empty());
@@ -176,7 +197,10 @@ public final class SimulatedClient {
         () -> seenIndex = Math.max(seenIndex, shared.monotonicReads().indexOf(command)));
   }
 
-  /** Sends a linearizable query and does not wait for the reply. */
+  /**
+   * Sends a linearizable query without waiting for the reply. The returned request shows the
+   * outcome as virtual time advances.
+   */
   public <R> Request<R> read(Query<R> query) {
     var request = new Request<R>(query, node, shared.history().called(node.peer(), query));
     return ask(
@@ -186,8 +210,9 @@ public final class SimulatedClient {
   }
 
   /**
-   * Sends a query with session consistency and does not wait for the reply. The result reflects at
-   * least the earlier writes and session reads of this client.
+   * Sends a query with session consistency, without waiting for the reply. The result must reflect
+   * at least the writes and session reads of this client that had completed before this call.
+   * Otherwise the run fails.
    */
   public <R> Request<R> readInSession(Query<R> query) {
     var request = new Request<R>(query, node, sessionReads.called(node.peer(), query));
@@ -221,28 +246,35 @@ public final class SimulatedClient {
         whenDone.run();
       }
     } catch (AssertionError e) {
-      shared.world().fail(e); // Throwing here would stop the client's actor, but not fail the run.
+      // Fail the run explicitly, because throwing here would only stop the client's actor.
+      shared.world().fail(e);
     }
   }
 
-  /** The number of requests that wait for a reply; 0 after a crash. */
+  /**
+   * Returns the number of this client's requests that are waiting for a reply, or 0 if the client
+   * has crashed.
+   */
   public long pending() {
     requests.removeIf(request -> request.outcome() != Request.Outcome.PENDING);
     return requests.size();
   }
 
-  /** Drops all replies to this client. */
+  /**
+   * Drops all replies to this client until {@link #reconnect} is called. The client's requests
+   * still reach the peers.
+   */
   public void dropReplies() {
     dropsReplies = true;
   }
 
-  /** Drops all messages from and to this client. */
+  /** Drops all messages from and to this client until {@link #reconnect} is called. */
   public void isolate() {
     dropsReplies = true;
     dropsRequests = true;
   }
 
-  /** Ends {@link #dropReplies} and {@link #isolate}. */
+  /** Restores the delivery of messages after {@link #dropReplies} or {@link #isolate}. */
   public void reconnect() {
     dropsReplies = false;
     dropsRequests = false;

@@ -9,7 +9,16 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** The failure detectors of all nodes, which exchange pings over the simulated network. */
+/**
+ * Simulates the failure detectors of all peer processes. With a failure detector, a follower can
+ * notice that its leader's process has stopped, and start an election before its election timeout
+ * expires.
+ *
+ * <p>Each process pings the others over the simulated network. A ping carries the sender's uid,
+ * which increases with each restart. A watched process is reported as down when a ping with a
+ * higher uid arrives, or when its machine refuses connections. Missing pings alone do not cause a
+ * report.
+ */
 final class SimulatedFailureDetector {
   private static final long INTERVAL_NANOS = 50_000_000;
   private static final long TIMEOUT_NANOS = 4 * INTERVAL_NANOS;
@@ -33,7 +42,10 @@ final class SimulatedFailureDetector {
     return detector;
   }
 
-  /** Starts the pings. Without them, no detector knows another node, so none reports a failure. */
+  /**
+   * Starts sending pings. Until this method is called, no detector has heard from another node, so
+   * no failure is reported.
+   */
   void start() {
     if (!isStarted) {
       isStarted = true;
@@ -92,8 +104,8 @@ final class SimulatedFailureDetector {
     private boolean hasEnded(PeerId peer, long uid) {
       var last = lastPings.get(peer);
       var other = detectors.get(peer).node;
-      // In half of the crashes the machine keeps running and refuses connections, which proves that
-      // the process has ended.
+      // In half of the crashes, simulate that the machine keeps running and refuses connections,
+      // which proves that the process has exited.
       var refusesConnections =
           !other.isAlive()
               && (other.uid() + peer.hashCode()) % 2 == 0

@@ -21,20 +21,26 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The snapshots on a simulated disk. A committed snapshot survives a power loss. A partly received
- * snapshot survives a crash of the process. A partly written snapshot survives neither.
+ * The in-memory snapshot storage of a simulated {@link Disk} or a {@link ProbedPeer}.
+ *
+ * <p>A committed (completely stored) snapshot survives both a crash of the process and a power
+ * loss. A snapshot that has been partly received from the leader survives a crash, but a power loss
+ * truncates it. A snapshot that the peer has only partly written itself survives neither.
  */
 final class SimulatedSnapshots implements SnapshotStorage, CommittedSnapshots {
   private final BooleanSupplier isFull;
 
-  /** The snapshot writer and reader of a {@link ProbedPeer} run on different threads. */
+  /**
+   * The completely stored snapshots. The map is concurrent because the snapshot writer and reader
+   * of a {@link ProbedPeer} run on different threads.
+   */
   private final NavigableMap<SnapshotId, Committed> committed = new ConcurrentSkipListMap<>();
 
   private Optional<Partial> partial = Optional.empty();
 
   private record Committed(SnapshotMeta meta, byte[] content) {}
 
-  /** A snapshot that is being received. */
+  /** A snapshot that is being received from the leader, with the bytes that have arrived so far. */
   private record Partial(SnapshotMeta meta, ByteArrayOutputStream content) {}
 
   SimulatedSnapshots(BooleanSupplier isFull) {

@@ -29,11 +29,15 @@ import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * A simulated process that subscribes to the group's notifications with the production code behind
- * {@link io.pekkoraft.javadsl.RaftGroup#subscribe}. The run fails if it misses a value without an
- * error, gets one twice or out of order, or has not got all values by the end of the run.
+ * A simulated process that subscribes to the values that the group's command handler publishes,
+ * using the production code behind {@link io.pekkoraft.javadsl.RaftGroup#subscribe}. The values of
+ * one command form a <em>notification</em>. Create a subscriber with {@code Cluster.subscribe}.
  *
- * @param <T> the type of the values that it selects
+ * <p>The run fails if the subscriber misses a value without receiving an error, or receives a value
+ * twice or out of order. It also fails if a subscriber that has neither failed nor crashed has not
+ * received all values by the end of the run. Only the test's thread may use this class.
+ *
+ * @param <T> the type of the values that the subscriber selects
  */
 public final class SimulatedSubscriber<T> {
   private final SimulatedClient.Shared shared;
@@ -45,7 +49,10 @@ public final class SimulatedSubscriber<T> {
   private final List<Notification<T>> notifications = new ArrayList<>();
   private final Set<PeerId> unreachable = new TreeSet<>();
 
-  /** The index through which it has all values; empty until one from now on has started. */
+  /**
+   * The log index up to which the subscriber has received all values. For a subscription without a
+   * start index, the value is empty until the subscription has opened.
+   */
   private Optional<LogIndex> position;
 
   private Optional<RaftException> failure = Optional.empty();
@@ -86,7 +93,10 @@ public final class SimulatedSubscriber<T> {
     resume();
   }
 
-  /** A guardian that forwards its messages, so that the actor system outlives the subscription. */
+  /**
+   * Returns a guardian that spawns {@code behavior} as a child and forwards all messages to it, so
+   * that the actor system keeps running after the subscription has stopped.
+   */
   private static <M> Behavior<M> staysAlive(Behavior<M> behavior) {
     return Behaviors.setup(
         context -> {
@@ -99,35 +109,42 @@ public final class SimulatedSubscriber<T> {
         });
   }
 
-  /** The notifications so far, in the order of their arrival. */
+  /**
+   * Returns the notifications that the subscriber has received so far, in the order of their
+   * arrival.
+   */
   public List<Notification<T>> notifications() {
     return List.copyOf(notifications);
   }
 
-  /** The values of all {@link #notifications}. */
+  /** Returns the values of all {@link #notifications}, in the order of their arrival. */
   public List<T> values() {
     return notifications.stream().flatMap(each -> each.values().stream()).toList();
   }
 
   /**
-   * The index through which the subscriber has all values, after which another one can resume. It
-   * is empty until a subscription from now on has found the group's current index.
+   * Returns the log index up to which the subscriber has received all values. Another subscriber
+   * can resume after this index. For a subscription without a start index, the result is empty
+   * until the subscription has determined the group's current index.
    */
   public Optional<LogIndex> position() {
     return position;
   }
 
-  /** The error with which the subscription has failed; empty if it has not. */
+  /** Returns the error with which the subscription has failed, or empty if it has not failed. */
   public Optional<RaftException> failure() {
     return failure;
   }
 
-  /** Stops asking for values, like a stream without demand. One more page may still arrive. */
+  /**
+   * Stops requesting values until {@link #resume} is called, like a stream without demand. One more
+   * batch of notifications, which was already requested, may still arrive.
+   */
   public void pause() {
     isPaused = true;
   }
 
-  /** Ends {@link #pause}. */
+  /** Starts requesting values again after {@link #pause}. */
   public void resume() {
     isPaused = false;
     run(this::fetch);
@@ -146,12 +163,15 @@ public final class SimulatedSubscriber<T> {
     }
   }
 
-  /** Drops all messages between the subscriber and this peer, until {@link #reconnect}. */
+  /**
+   * Drops all messages between the subscriber and the given peer until {@link #reconnect} is
+   * called.
+   */
   public void disconnect(PeerId peer) {
     unreachable.add(peer);
   }
 
-  /** Ends {@link #disconnect} for all peers. */
+  /** Restores the connections to all peers after {@link #disconnect}. */
   public void reconnect() {
     unreachable.clear();
   }
@@ -164,7 +184,10 @@ public final class SimulatedSubscriber<T> {
     }
   }
 
-  /** Whether it has all values that were published so far, has failed, or has crashed. */
+  /**
+   * Returns true if the subscriber has received all values that were published so far, has failed,
+   * or has crashed.
+   */
   boolean isSettled() {
     return !node.isAlive()
         || failure.isPresent()
@@ -220,7 +243,9 @@ public final class SimulatedSubscriber<T> {
               node, reply -> carry(to, to, node.peer(), () -> run(() -> onReply.accept(reply))));
       var message = request.apply(replyTo);
       carry(to, node.peer(), to, () -> deliver(to, message));
-      return true; // Over a network, the subscriber can't tell whether the peer runs.
+      // Always report the request as sent, because over a network the subscriber cannot tell
+      // whether the peer is running.
+      return true;
     }
 
     private void deliver(PeerId to, ClientMessage message) {
@@ -231,7 +256,10 @@ public final class SimulatedSubscriber<T> {
               peer -> shared.world().runAs(peer, () -> processes.reference(peer).tell(message)));
     }
 
-    /** Carries a message in either direction between the subscriber and {@code peer}. */
+    /**
+     * Sends a message in either direction between the subscriber and {@code peer}, unless the
+     * subscriber is disconnected from that peer.
+     */
     private void carry(PeerId peer, PeerId from, PeerId to, Runnable delivery) {
       if (!unreachable.contains(peer)) {
         shared.network().carry(from, to, delivery);

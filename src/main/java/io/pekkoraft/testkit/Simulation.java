@@ -16,16 +16,9 @@ import java.util.stream.LongStream;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 
 /**
- * Runs a test on a simulated cluster. The seed determines everything that happens. Instances are
- * immutable: each method that configures the simulation returns a changed copy.
- *
- * <p>A run that fails is repeated with the same seed, to record its last events for the error
- * message. With Logback, the nodes log only in that repetition, and with {@code -Dsim.seed=N}.
- *
- * <p>A run that hangs also fails: after a million steps at one instant of virtual time, or when one
- * step has been blocked or computing for 120 seconds ({@code -Dsim.timeout-seconds=N}; 0 for no
- * limit). If that step does not react to an interrupt, the seed and the stack are printed and the
- * JVM is halted.
+ * Runs a test against a simulated Raft group. The production peers run the given state machine on a
+ * single thread, in virtual time, with a simulated network and simulated disks into which the test
+ * can inject faults. The simulation checks the safety properties of Raft throughout the run.
  *
  * <pre>{@code
  * Simulation.of(Counter::new).peers(3).seed(42).run(cluster -> {
@@ -34,6 +27,20 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
  *   cluster.replicate(new Add(1), 2);
  * });
  * }</pre>
+ *
+ * <p>The seed determines everything that happens in a run, so a failure can be reproduced with
+ * {@code -Dsim.seed=N}. Instances are immutable: each method that configures the simulation returns
+ * a modified copy.
+ *
+ * <p>A run that fails is repeated with the same seed, in order to record its last events for the
+ * error message. If the logging backend is Logback, the log output of the simulated nodes is
+ * suppressed, except during that repetition or when {@code -Dsim.seed=N} is set.
+ *
+ * <p>A run that hangs also fails. A run counts as hung after a million steps (such as runs of an
+ * actor's mailbox) at one instant of virtual time, or when a single step has been blocked or
+ * computing for 120 seconds of real time. Change that limit with {@code -Dsim.timeout-seconds=N},
+ * where 0 means no limit. If the step does not react to an interrupt, the seed and the stack trace
+ * are printed and the JVM is halted.
  */
 public final class Simulation {
   private static final int TRACE_LINES = Integer.getInteger("sim.lines", 60);
@@ -51,9 +58,9 @@ public final class Simulation {
   }
 
   /**
-   * A simulation of three peers.
+   * Creates a simulation of a group with three peers.
    *
-   * @param machine creates the state machine of each process
+   * @param machine creates the state machine, and is called again each time a peer's process starts
    */
   public static Simulation of(Supplier<? extends StateMachine<?>> machine) {
     return new Simulation(machine);
@@ -77,50 +84,53 @@ public final class Simulation {
   }
 
   /**
-   * Sets the number of peers, from 1 to 64; 3 by default. They are named {@code p1}, {@code p2} and
-   * so on.
+   * Sets the number of peers, from 1 to 64. The default is 3. The peers are named {@code p1},
+   * {@code p2} and so on.
    */
   public Simulation peers(int count) {
     return with(copy -> copy.peers = numbered(count));
   }
 
-  /** Sets the peers by name. */
+  /** Sets the ids of the peers with which the group starts. */
   public Simulation peers(Collection<PeerId> ids) {
     return with(copy -> copy.peers = PeerId.sorted(ids));
   }
 
   /**
-   * Changes the settings of all peers.
+   * Overrides settings of all peers.
    *
-   * @param settings the settings that differ from {@code reference.conf}, without the prefix {@code
-   *     pekko-raft}
+   * @param settings the settings that differ from {@code reference.conf}, as HOCON text without the
+   *     prefix {@code pekko-raft}
    */
   public Simulation settings(String settings) {
     return with(copy -> copy.config = ConfigFactory.parseString(settings).withFallback(config));
   }
 
   /**
-   * Makes the test start as soon as the processes have started on empty disks. By default, the test
-   * starts when all peers belong to the group.
+   * Makes the test start as soon as the processes have started on their empty disks, before the
+   * peers have bootstrapped the group. By default, the test starts when all peers belong to the
+   * group.
    */
   public Simulation beforeGroupFormation() {
     return with(copy -> copy.awaitsGroupFormation = false);
   }
 
   /**
-   * Requires at the end that the history of all clients is linearizable, with the state machine as
-   * the specification. The handler gets the context that each command had in the log, and also the
-   * commands of its timers. Commands and results are compared by {@code equals}.
+   * Adds a check at the end of the run that the history of all clients' requests is linearizable,
+   * with the state machine as the specification. The check calls the command handler with the
+   * context that each command had in the log, and includes the commands that timers have fired.
+   * Commands and results are compared with {@code equals}.
    */
   public Simulation linearizable() {
     return linearizable(Object.class, request -> "all");
   }
 
   /**
-   * Like {@link #linearizable()}, but the report of a failure lists only the commands of the key
-   * that it concerns, and those of timers.
+   * Adds the same check as {@link #linearizable()}, with a shorter failure report. The report lists
+   * only the commands that have the same key as the offending request, and the commands that timers
+   * have fired.
    *
-   * @param type the common type of all commands and queries of clients
+   * @param type the common type of all commands and queries that clients send
    * @param key returns the key of a command or query
    */
   public <T> Simulation linearizable(Class<T> type, Function<T, ?> key) {
@@ -134,36 +144,51 @@ public final class Simulation {
   }
 
   /**
-   * Sets the check of the history at the end of the run, replacing any check that was set before.
+   * Sets the check that is applied to the clients' history at the end of the run, replacing any
+   * check that was set before.
    *
-   * @param check receives the history of all clients, and throws if it is invalid
+   * @param check receives the history of all clients, and throws if the history is invalid
    */
   Simulation checkHistory(Consumer<History> check) {
     return with(copy -> copy.historyCheck = cluster -> check.accept(cluster.history()));
   }
 
-  /** Adds to the setup of each actor system. */
+  /**
+   * Sets the function that provides additional {@code ActorSystemSetup} entries for the actor
+   * system of each simulated node.
+   */
   Simulation setup(Function<Node, ActorSystemSetup> ofNode) {
     return with(copy -> copy.setup = ofNode);
   }
 
-  /** Sets the seed, which determines the run. {@code -Dsim.seed=N} overrides it. */
+  /**
+   * Sets the seed, which determines everything that happens in the run. The default is 1. The
+   * system property {@code -Dsim.seed=N} overrides this value.
+   */
   public Simulation seed(long value) {
     return with(copy -> copy.seed = Long.getLong("sim.seed", value));
   }
 
   /**
-   * The result of a run.
+   * The statistics of a successful run.
    *
-   * @param hash a hash of all events
-   * @param steps the number of executed tasks: runs of a mailbox and callbacks of futures
+   * @param hash a hash of all events of the run, which can be used to verify that two runs were
+   *     identical
+   * @param steps the number of executed tasks, such as runs of an actor's mailbox and callbacks of
+   *     futures
+   * @param virtualSeconds the duration of the run, in seconds of virtual time
    * @param messages the number of messages that the peers have sent to each other
-   * @param coverage counts the faults, the changes of role and other events
+   * @param coverage the counts of injected faults, role changes and other events
    */
   public record Run(
       long hash, long steps, double virtualSeconds, long messages, Coverage coverage) {}
 
-  /** Runs the test with the seeds 1 to {@code count}, or with {@code -Dsim.seed=N} only. */
+  /**
+   * Runs the test once for each seed from 1 to {@code count}, and returns the statistics of the
+   * runs. If {@code -Dsim.seed=N} is set, the test runs only with that seed.
+   *
+   * @throws AssertionError if a run fails, in which case the remaining seeds are not run
+   */
   public List<Run> overSeeds(int count, Consumer<Cluster> test) {
     return LongStream.rangeClosed(1, Long.getLong("sim.seed") == null ? count : 1)
         .mapToObj(each -> seed(each).run(test))
@@ -171,9 +196,11 @@ public final class Simulation {
   }
 
   /**
-   * Runs the test, and then requires that all peers recover and reach the same state.
+   * Runs the test on a new simulated cluster. Afterward, the simulation clears all faults, and
+   * checks that the peers recover and reach the same state. If the test has destroyed so many disks
+   * that no quorum is left, the simulation checks instead that no peer becomes leader.
    *
-   * @throws AssertionError if the test or a check fails
+   * @throws AssertionError if the test or one of the simulation's checks fails
    */
   public Run run(Consumer<Cluster> test) {
     var hashOnly = new Trace(0);
@@ -182,7 +209,7 @@ public final class Simulation {
           ? MutedNodes.during(() -> run(test, hashOnly))
           : run(test, hashOnly);
     } catch (Watchdog.Hang hang) {
-      throw hang; // A second run would only hang again.
+      throw hang; // Do not repeat the run to record a trace, because it would only hang again.
     } catch (Error | RuntimeException first) {
       var trace = new Trace(TRACE_LINES);
       try {
@@ -209,7 +236,11 @@ public final class Simulation {
     }
   }
 
-  /** AssertJ puts stack traces into some messages, and those of the two runs differ. */
+  /**
+   * Returns the lines of a failure's description without stack trace lines, so that the failures of
+   * two runs can be compared. AssertJ includes stack traces in some messages, and these traces
+   * differ between the two runs.
+   */
   private static List<String> textOf(Throwable failure) {
     return failure
         .toString()

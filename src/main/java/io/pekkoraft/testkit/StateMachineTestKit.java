@@ -43,10 +43,12 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Runs a state machine without a group, in the test's thread. It applies commands by the same rules
- * as a peer, so it also serializes them, and refuses the same effects. It also checks that the
- * state and each command, query, result and published value are the same after serialization. Time
- * passes only in {@link #advance}. Not thread-safe.
+ * Runs a state machine in the test's thread, without a Raft group, for unit tests of its handlers.
+ *
+ * <p>The kit applies commands by the same rules as a peer, so it serializes each command and
+ * rejects the same effects that a peer would reject. It also checks that the state and each
+ * command, query, result and published value are unchanged after serialization and deserialization.
+ * Time passes only when the test calls {@link #advance}. This class is not thread-safe.
  *
  * <pre>{@code
  * var kit = StateMachineTestKit.create(system, new Seats());
@@ -55,7 +57,7 @@ import org.apache.pekko.serialization.SerializationExtension;
  * assertTrue(kit.query(new IsFree("12A")));
  * }</pre>
  *
- * @param <State> the state of the state machine
+ * @param <State> the type of the state machine's state
  */
 public final class StateMachineTestKit<State> {
   private static final Term TERM = Term.of(1);
@@ -68,13 +70,16 @@ public final class StateMachineTestKit<State> {
   private final RaftLog log = new RaftLog(LogPosition.ORIGIN, new EntryList());
   private Duration elapsed = Duration.ZERO;
 
-  /** What the wall clock showed at an elapsed time of 0. */
+  /**
+   * The wall-clock time that corresponds to an elapsed time of 0. {@link #setWallClock} changes
+   * this value to make the wall clock jump.
+   */
   private Instant wallClockAtStart = Instant.EPOCH;
 
   private Command<?> lastCommand;
   private Effect<?, State> lastEffect;
 
-  @SuppressWarnings("unchecked") // The format gets only states of its own machine.
+  @SuppressWarnings("unchecked") // The format only receives states of its own state machine.
   private StateMachineTestKit(ActorSystem<?> system, StateMachine<State> machine) {
     this.serialization = SerializationExtension.get(system);
     this.codec = new PekkoCommandCodec(serialization);
@@ -86,10 +91,10 @@ public final class StateMachineTestKit<State> {
   }
 
   /**
-   * Creates a kit with the empty state, in which the machine's own version is in effect. Its wall
-   * clock begins at {@link Instant#EPOCH}.
+   * Creates a kit that starts with the empty state, and with the state machine's own {@link
+   * StateMachine#version()} in effect. The kit's wall clock starts at {@link Instant#EPOCH}.
    *
-   * @param system provides the serializers
+   * @param system the actor system that provides the serializers
    */
   public static <State> StateMachineTestKit<State> create(
       ActorSystem<?> system, StateMachine<State> machine) {
@@ -97,9 +102,12 @@ public final class StateMachineTestKit<State> {
   }
 
   /**
-   * Creates a kit in which an older version is in effect, as during a rolling deployment.
+   * Creates a kit in which the given state machine version is in effect. Use an older version to
+   * test the behavior during a rolling deployment.
    *
-   * @param version from 1 to the machine's {@link StateMachine#version()}
+   * @param version the version in effect, from 1 to the state machine's {@link
+   *     StateMachine#version()}
+   * @throws IllegalArgumentException if {@code version} is outside that range
    */
   public static <State> StateMachineTestKit<State> create(
       ActorSystem<?> system, StateMachine<State> machine, int version) {
@@ -111,11 +119,13 @@ public final class StateMachineTestKit<State> {
   /**
    * Applies a command, and returns its effect.
    *
-   * @throws CommandFailed if the handler fails, or its effect is refused. Nothing has changed then
-   * @throws AssertionError if the command, a value of its effect or the new state does not survive
-   *     serialization, or if the command would stop a peer
+   * @throws CommandFailed if the handler fails or its effect is rejected. In that case the command
+   *     has changed nothing
+   * @throws AssertionError if the command, a value in its effect or the new state does not survive
+   *     serialization, or if the command would make a peer stop applying its log
    */
-  @SuppressWarnings("unchecked") // A handler replies with the command's type of result.
+  // A handler replies with the result type that the command declares.
+  @SuppressWarnings("unchecked")
   public <Result> Effect<Result, State> run(Command<Result> command) {
     apply(LogEntry.command(TERM, encodeChecked(command)));
     return (Effect<Result, State>) lastEffect;
@@ -127,7 +137,7 @@ public final class StateMachineTestKit<State> {
    * @throws CommandFailed if the handler fails
    * @throws AssertionError if the query or its result does not survive serialization
    */
-  @SuppressWarnings("unchecked") // A handler answers with the query's type of result.
+  @SuppressWarnings("unchecked") // A handler answers with the result type that the query declares.
   public <Result> Result query(Query<Result> query) {
     encodeChecked(query);
     var result = applier.answer(query);
@@ -136,12 +146,14 @@ public final class StateMachineTestKit<State> {
   }
 
   /**
-   * Lets time pass. Each timer fires exactly at its deadline, also one that another timer starts
-   * meanwhile. So this call never returns if a timer restarts itself without a delay.
+   * Advances time by {@code duration}, and fires the timers that become due. Each timer fires
+   * exactly at its deadline, including a timer that another timer's command starts during this
+   * call. This method therefore never returns if a timer keeps restarting itself without a delay.
    *
-   * @param duration not negative
-   * @return the effects of the timers' commands, in their order
-   * @throws CommandFailed if the command of a timer fails. The time then stays at its deadline
+   * @param duration the time to advance by, which must not be negative
+   * @return the effects of the timers' commands, in the order in which the timers fired
+   * @throws CommandFailed if the command of a timer fails. The time then remains at that timer's
+   *     deadline
    */
   public List<Effect<?, State>> advance(Duration duration) {
     if (duration.isNegative()) {
@@ -168,7 +180,10 @@ public final class StateMachineTestKit<State> {
         .min(Comparator.comparing(this::deadlineOf));
   }
 
-  /** The elapsed time at which a timer fires, unless the wall clock jumps before then. */
+  /**
+   * Returns the elapsed time at which the timer fires, assuming that the wall clock does not jump
+   * before then.
+   */
   private Duration deadlineOf(Timer timer) {
     var deadline = Duration.ofMillis(timer.deadlineMillis());
     return timer.clock() == Timer.Clock.WALL
@@ -179,18 +194,22 @@ public final class StateMachineTestKit<State> {
   }
 
   /**
-   * Lets the wall clock jump to {@code now}. This changes the timestamps and moves the timers that
-   * are set to an instant, but no timer with a delay. Timers whose instant has passed fire in the
-   * next call of {@link #advance}, even if its duration is zero.
+   * Sets the wall clock to {@code now}, without advancing the elapsed time. The jump affects the
+   * timestamps of later commands and the timers that were started for an instant, but not the
+   * timers that were started with a delay. A timer whose instant has passed fires in the next call
+   * of {@link #advance}, even if the duration of that call is zero.
    */
   public void setWallClock(Instant now) {
     wallClockAtStart = now.minus(elapsed);
   }
 
   /**
-   * Puts a version into effect, as the leader does when all members have it.
+   * Puts a state machine version into effect, as the leader does when all members of the group
+   * support that version.
    *
-   * @param version from the one in effect to the machine's {@link StateMachine#version()}
+   * @param version the new version, from the version that is currently in effect to the state
+   *     machine's {@link StateMachine#version()}
+   * @throws IllegalArgumentException if {@code version} is outside that range
    */
   public void raiseVersion(int version) {
     var inEffect = applier.runtime().version();
@@ -210,9 +229,10 @@ public final class StateMachineTestKit<State> {
   }
 
   /**
-   * Writes the state and the timers to a snapshot, and continues with what it reads from there.
+   * Simulates a restart from a snapshot. The kit writes the state and the timers to a snapshot,
+   * reads the snapshot back, and continues with the restored state and timers.
    *
-   * @throws AssertionError if the snapshot can't be written, or does not read back as the same
+   * @throws AssertionError if the snapshot cannot be written, or does not read back as the same
    *     state
    */
   public void restart() {
@@ -232,13 +252,16 @@ public final class StateMachineTestKit<State> {
     }
   }
 
-  /** The current state. */
-  @SuppressWarnings("unchecked") // The applier has only states of this machine.
+  /** Returns the current state of the state machine. */
+  @SuppressWarnings("unchecked") // The applier only holds states of this state machine.
   public State state() {
     return (State) applier.machineState();
   }
 
-  /** The pending timers by name, each with the time until it fires; zero if it is overdue. */
+  /**
+   * Returns the pending timers by name, each with the time that remains until it fires. The
+   * remaining time of an overdue timer is zero.
+   */
   public SortedMap<String, Duration> timers() {
     var timers = new TreeMap<String, Duration>();
     timerTable()
@@ -300,12 +323,16 @@ public final class StateMachineTestKit<State> {
     return encodeChecked(value, codec::encode);
   }
 
-  /** Serializes a value, and fails the test unless another node would read the same value. */
+  /**
+   * Serializes a value and returns its bytes. Fails the test unless another node would deserialize
+   * the bytes to the same value.
+   */
   private Bytes encodeChecked(Object value, Function<Object, Bytes> encoder) {
     Bytes bytes = null;
     try {
       bytes = encoder.apply(value);
-      var read = codec.decodeResult(bytes); // It also reads all other values.
+      // decodeResult can also decode values that are not results, such as commands and queries.
+      var read = codec.decodeResult(bytes);
       if (bytes.size() > 0) {
         var id = PekkoCommandCodec.Parts.of(bytes).serializerId();
         RoundTrip.requireSame(serialization.serializerByIdentity().apply(id), value, read);
@@ -320,7 +347,10 @@ public final class StateMachineTestKit<State> {
     }
   }
 
-  /** Keeps the last effect of the user's machine. */
+  /**
+   * Wraps the application's state machine, and records the last command and its effect so that the
+   * kit can check and return the effect.
+   */
   private final class Recording extends StateMachine<State> {
     private final StateMachine<State> machine;
 

@@ -16,9 +16,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Checks that peers which applied the same commands hold equal states, and that these states
- * survive serialization. It keeps {@linkplain SnapshotFormat#freeze frozen} copies of the states,
- * and does not release them.
+ * Checks that peers which have applied the same commands hold equal states, and that these states
+ * survive serialization. It is one of the {@link Oracles}, the checkers that observe a simulated
+ * run and fail it when a rule is violated. For example, it detects a command handler that stores
+ * the system time in the state.
+ *
+ * <p>The oracle keeps the state of the first peer that reaches a log index, and compares the states
+ * of the other peers with that state. The kept states are {@linkplain SnapshotFormat#freeze frozen}
+ * copies, which the oracle never releases.
  */
 final class StateOracle {
   private static final int ENTRIES_PER_COMPARISON = 16;
@@ -31,26 +36,35 @@ final class StateOracle {
   private final Map<LogIndex, Object> snapshotStates = new HashMap<>();
   private final StateRoundTripCheck roundTrips = new StateRoundTripCheck();
 
-  /** The highest index whose state was passed to {@code roundTrips}; one peer's state suffices. */
+  /**
+   * The highest log index whose state was passed to {@code roundTrips}. Each index is passed only
+   * once, because checking the state of one peer is sufficient.
+   */
   private LogIndex lastChanged = LogIndex.ZERO;
 
   /**
-   * The state of the first peer that reached an index.
+   * The state of the first peer that reached a log index.
    *
    * @param commandCount the number of commands that led to the state
    */
   private record FirstState(PeerId peer, Object state, int commandCount) {}
 
   /**
-   * @param afterEachCommand whether to compare after each command, so that the error can name the
-   *     first command after which the states differ
+   * Creates an oracle that reports violations to {@code onViolation}.
+   *
+   * @param afterEachCommand true to compare the states after each command, so that the error can
+   *     name the first command after which they differ. If false, the states are compared only at
+   *     every 16th log index and at the end of the run
    */
   StateOracle(boolean afterEachCommand, Consumer<AssertionError> onViolation) {
     this.afterEachCommand = afterEachCommand;
     this.onViolation = onViolation;
   }
 
-  /** Compares the state of a peer after the command at {@code index} with that of other peers. */
+  /**
+   * Compares a peer's state after the command at {@code index} with the state that other peers had
+   * at that index, if a comparison is due at that index.
+   */
   <S> void applied(
       PeerId peer,
       LogIndex index,
@@ -74,7 +88,10 @@ final class StateOracle {
     }
   }
 
-  /** Compares the state of a peer at the end of the run with that of other peers. */
+  /**
+   * Compares a peer's state at the end of the run with the state that other peers had at the same
+   * log index.
+   */
   <S> void compareFinalState(PeerId peer, ObservedState<S> observed, SnapshotFormat<S> format) {
     compare(
         peer,
@@ -120,12 +137,19 @@ final class StateOracle {
                 + " order of an unordered collection."));
   }
 
-  /** Checks that a state survives serialization, whether or not a peer takes a snapshot of it. */
+  /**
+   * Checks that a state can be written to a snapshot and read back unchanged, whether or not a peer
+   * ever takes a snapshot of that state.
+   */
   <S> void requireRestorable(S state, SnapshotFormat<S> format) {
     reportViolation(() -> roundTrips.check(state, format));
   }
 
-  /** Like {@link #requireRestorable}, for the state that the command at {@code index} has made. */
+  /**
+   * Performs the check of {@link #requireRestorable} on the state that the command at {@code index}
+   * has produced. The check runs only for the first peer that reaches the index, and {@link
+   * StateRoundTripCheck} skips some changes of a large state.
+   */
   <S> void changed(LogIndex index, S state, SnapshotFormat<S> format) {
     if (index.isAfter(lastChanged)) {
       lastChanged = index;
@@ -133,12 +157,15 @@ final class StateOracle {
     }
   }
 
-  /** Reports a state that a peer could not restore. */
+  /** Fails the run because a state could not be restored from its snapshot. */
   void notRestorable(RoundTripException reason) {
     onViolation.accept(StateRoundTripCheck.failure(reason));
   }
 
-  /** Reports a command, query, result or published value that serialization changes. */
+  /**
+   * Fails the run because a command, query, result or published value was different after
+   * serialization and deserialization.
+   */
   void valueChanged(RoundTripException reason) {
     onViolation.accept(new AssertionError(reason.getMessage(), reason));
   }
@@ -151,12 +178,20 @@ final class StateOracle {
     }
   }
 
-  /** Records a state that a peer has frozen, and may write to a snapshot. */
+  /**
+   * Records a state that a peer has frozen in order to write it to a snapshot, so that {@link
+   * #snapshotRead} can later compare the restored state with it.
+   *
+   * @param last the log index of the last command that led to the state
+   */
   <S> void frozen(LogIndex last, S state, SnapshotFormat<S> format) {
     snapshotStates.computeIfAbsent(last, index -> format.freeze(state));
   }
 
-  /** Checks that the state that a peer has read from a snapshot equals the one that was written. */
+  /**
+   * Checks that the state that a peer has read from a snapshot equals the state from which the
+   * snapshot was written.
+   */
   <S> void snapshotRead(PeerId peer, LogIndex last, S state, SnapshotFormat<S> format) {
     var before = snapshotStates.get(last);
     if (before != null && !areEqual(before, state, format)) {
@@ -164,7 +199,10 @@ final class StateOracle {
     }
   }
 
-  /** Reports a snapshot that was read as another state than the written one. */
+  /**
+   * Fails the run because the state that was read from a snapshot differs from the state that was
+   * written.
+   */
   private void readDifferently(PeerId peer, LogIndex last, Object written, Object read) {
     var shown = textsAroundDifference(written, read);
     onViolation.accept(
@@ -179,8 +217,8 @@ final class StateOracle {
   }
 
   /**
-   * Whether the states are equal. Not every state implements {@code equals}, so states with the
-   * same digest or the same serialized bytes count as equal, too.
+   * Returns true if the two states are equal. Not every state implements {@code equals}, so states
+   * with the same digest or the same serialized bytes also count as equal.
    */
   @SuppressWarnings("unchecked") // All states of a simulation are of the format's type.
   private <S> boolean areEqual(Object one, S other, SnapshotFormat<S> format) {
@@ -204,7 +242,10 @@ final class StateOracle {
     return out.toByteArray();
   }
 
-  /** Both states as text; if they are long, the part around the first difference. */
+  /**
+   * Returns the text of both states for an error message. A long text is shortened to the part
+   * around the first difference.
+   */
   private static String[] textsAroundDifference(Object one, Object other) {
     var a = PrintableText.of(one);
     var b = PrintableText.of(other);

@@ -5,9 +5,14 @@ import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.raft.persistence.TrialSnapshot;
 
 /**
- * Fails a test as soon as a state would not survive a snapshot, whether or not the test takes one.
- * A small state is checked after every change. A larger one is checked once for every so many
- * changes as it has multiples of 4 KiB, so that a long test does not take quadratic time.
+ * Checks that a state machine's state survives a round trip through a snapshot: the state is
+ * serialized, read back and compared with the original. The test kit and the simulator run this
+ * check as the state changes, so that a test finds a serialization bug even if it never takes a
+ * snapshot.
+ *
+ * <p>A state smaller than 4 KiB is checked after every change. For a larger state, one change is
+ * skipped for every 4 KiB of its serialized size, so that a long test does not take quadratic time.
+ * For example, after a state of 40 KiB has been checked, the next 10 changes are not checked.
  */
 final class StateRoundTripCheck {
   private static final int BYTES_PER_SKIPPED_CHANGE = 4096;
@@ -15,9 +20,10 @@ final class StateRoundTripCheck {
   private long changesToSkip;
 
   /**
-   * Called after a command has changed the state.
+   * Checks the state after a command has changed it, unless this change is skipped because the
+   * state is large.
    *
-   * @throws AssertionError if the state is checked, and does not survive serialization
+   * @throws AssertionError if the state is checked and does not survive serialization
    */
   <S> void changed(S state, SnapshotFormat<S> format) {
     if (changesToSkip-- <= 0) {
@@ -26,6 +32,9 @@ final class StateRoundTripCheck {
   }
 
   /**
+   * Checks the state now, and uses its serialized size to decide how many of the following changes
+   * to skip.
+   *
    * @throws AssertionError if the state does not survive serialization
    */
   <S> void check(S state, SnapshotFormat<S> format) {

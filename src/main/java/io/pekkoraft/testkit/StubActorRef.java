@@ -10,8 +10,9 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import scala.runtime.BoxedUnit;
 
 /**
- * Creates an actor reference without an actor: each message is passed to a function at once, on the
- * sender's thread.
+ * Creates actor references that have no actor behind them. Each message is passed to a callback
+ * immediately, on the sender's thread. The test kit uses these references to receive replies and
+ * other messages without spawning an actor.
  */
 final class StubActorRef {
   private StubActorRef() {}
@@ -20,7 +21,8 @@ final class StubActorRef {
     return of(node.system(), listener);
   }
 
-  @SuppressWarnings("unchecked") // The reference is typed, so every message is a T.
+  // The cast is safe, because the reference is typed and so every message is a T.
+  @SuppressWarnings("unchecked")
   static <T> ActorRef<T> of(ActorSystem<?> owner, Consumer<T> listener) {
     var system = (ExtendedActorSystem) Adapter.toClassic(owner);
     var provider = system.provider();

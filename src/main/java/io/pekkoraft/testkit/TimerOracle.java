@@ -14,26 +14,43 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks that each timer that is not cancelled fires exactly once, and never early. It follows the
- * effects of the handler, and measures virtual time, so it trusts no clock of a peer. A timer that
- * is set to an instant is early if no leader's wall clock has reached that instant.
+ * Checks the timers of a state machine during a simulation: each timer that is not cancelled must
+ * fire exactly once, and never early. A timer is a named command that the state machine has
+ * scheduled, either after a delay or at an instant.
+ *
+ * <p>This oracle (a check that runs alongside the simulation) learns about timers from the effects
+ * that the command handler returns. It measures delays in the simulator's virtual time, because the
+ * clocks of the peers may drift or jump. A timer that is set to an instant counts as early if no
+ * leader's wall clock has reached that instant.
  */
 final class TimerOracle {
   private final Oracles.Violations violations;
   private final Map<String, Pending> pending = new TreeMap<>();
   private final Set<Command<?>> firedCommands = new HashSet<>();
 
-  /** For each timestamp, the virtual time at which a leader first read it from its wall clock. */
+  /**
+   * For each wall-clock timestamp, the virtual time in nanoseconds at which a leader first read
+   * that timestamp from its clock.
+   */
   private final Map<Instant, Long> readAtNanos = new HashMap<>();
 
   private double fastestRate = 1;
   private double slowestRate = 1;
 
   /**
-   * @param startNanos the virtual time at which the leader had received the starting command
+   * A timer that has been started, and has neither fired nor been cancelled.
+   *
+   * @param startNanos the virtual time at which a leader first read the timestamp of the command
+   *     that started the timer. The delay is measured from this time
    */
   record Pending(TimerEntry id, TimerChange start, long startNanos) {
-    /** Whether the timer is due at most {@code limit} after the wall clocks show {@code now}. */
+    /**
+     * Returns true if the timer is due within {@code limit}. For a timer with a delay, the whole
+     * delay is compared with the limit.
+     *
+     * @param now the current wall-clock time, which is used only for a timer that is set to an
+     *     instant
+     */
     boolean isDueWithin(Duration limit, Instant now) {
       return start instanceof TimerChange.StartAt at
           ? !at.time().isAfter(now.plus(limit))
@@ -49,7 +66,11 @@ final class TimerOracle {
     readAtNanos.putIfAbsent(Instant.ofEpochMilli(millis), nowNanos);
   }
 
-  /** A clock that runs 1% fast may fire a timer 1% early. */
+  /**
+   * Records that a node's clock now runs at the given rate, where 1 is the correct speed. The
+   * checks allow for the most extreme rates seen so far: a clock that runs 1% fast may fire a timer
+   * 1% early.
+   */
   void clockRateChanged(double rate) {
     fastestRate = Math.max(fastestRate, rate);
     slowestRate = Math.min(slowestRate, rate);
@@ -85,7 +106,8 @@ final class TimerOracle {
       return;
     }
     if (timer.start() instanceof TimerChange.StartAt start) {
-      // The caller checks that a leader has read this timestamp from its wall clock.
+      // Comparing the timestamps is sufficient, because the caller checks that a leader has read
+      // the command's timestamp from its wall clock.
       violations.require(
           !applied.context().timestamp().isBefore(start.time()),
           "a timer never fires before its instant: %s, which began at index %s, has fired at %s",
@@ -107,7 +129,7 @@ final class TimerOracle {
     return !pending.isEmpty();
   }
 
-  /** The timers that have neither fired nor been cancelled. */
+  /** Returns the timers that have neither fired nor been cancelled. */
   List<Pending> pending() {
     return List.copyOf(pending.values());
   }
@@ -120,7 +142,9 @@ final class TimerOracle {
     return firedCommands.contains(command);
   }
 
-  /** The virtual time in which even the slowest clock advances by {@code delay}. */
+  /**
+   * Returns the virtual time that the slowest clock seen so far needs to advance by {@code delay}.
+   */
   Duration onSlowestClock(Duration delay) {
     return Duration.ofNanos((long) (delay.toNanos() / slowestRate));
   }

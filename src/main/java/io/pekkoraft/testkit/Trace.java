@@ -8,8 +8,11 @@ import java.util.function.Supplier;
 import org.apache.pekko.dispatch.Mailbox;
 
 /**
- * Hashes all events of a simulated run, so that two runs can be compared. Optionally keeps the last
- * events as text, for a failure message. Each {@code now} is in nanoseconds of virtual time.
+ * Computes a hash of all events of a simulated run. {@link Simulation} compares the hashes of two
+ * runs with the same seed to verify that a failure is reproducible. A trace can also keep the most
+ * recent events as text, for the failure message.
+ *
+ * <p>Every parameter named {@code now} is in nanoseconds of virtual time.
  */
 final class Trace {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -23,7 +26,9 @@ final class Trace {
   private long lastStepNanos;
 
   /**
-   * @param maxLines the number of lines to keep; 0 to compute only the hash
+   * Creates an empty trace.
+   *
+   * @param maxLines the number of recent events to keep as text, or 0 to compute only the hash
    */
   Trace(int maxLines) {
     this.maxLines = maxLines;
@@ -37,12 +42,18 @@ final class Trace {
     return hash;
   }
 
-  /** The number of executed tasks: runs of a mailbox and callbacks of futures. */
+  /**
+   * Returns the number of tasks that have been executed. A task is, for example, one run of an
+   * actor's mailbox or one callback of a future.
+   */
   long steps() {
     return steps;
   }
 
-  /** The virtual time of the last step, as a line of an error message. */
+  /**
+   * Returns the virtual time of the most recent task, formatted as an additional line for an error
+   * message.
+   */
   String lastStepTimeLine() {
     return String.format(
         Locale.ROOT, "%nat %.6f s of virtual time", lastStepNanos / NANOS_PER_SECOND);
@@ -65,8 +76,9 @@ final class Trace {
   }
 
   /**
-   * Removes the counter from the names of a few actors, because the counter is global to the JVM
-   * and would give each run another hash.
+   * Removes the numeric suffix from the actor names that are known to contain a counter. These
+   * counters are global to the JVM, so they would give two runs with the same seed different
+   * hashes.
    */
   private static String withoutCounter(String name) {
     return name.startsWith("eventStreamUnsubscriber-")
@@ -78,7 +90,7 @@ final class Trace {
         : name;
   }
 
-  /** Records an event whose text is part of the hash. */
+  /** Records an event, and includes the event's text in the hash. */
   void record(long now, Object source, String event) {
     mix(now);
     mix(source.toString());
@@ -87,9 +99,10 @@ final class Trace {
   }
 
   /**
-   * Records a frequent event, whose text is created only if {@link #lines} returns it.
+   * Records an event without creating its text, which would be too expensive for frequent events.
+   * The text is created only if {@link #lines} returns the event.
    *
-   * @param eventHash identifies the event in the hash
+   * @param eventHash the value that is included in the hash instead of the text
    */
   void record(long now, Object source, long eventHash, Supplier<String> event) {
     mix(now);

@@ -10,15 +10,19 @@ import scala.concurrent.ExecutionContext;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * A Pekko scheduler that runs in virtual time. Delays are measured on the node's own clock, which
- * may drift.
+ * A Pekko scheduler that runs in the virtual time of a simulation. The file {@code simulation.conf}
+ * installs this scheduler in the actor system of each simulated node. Delays are measured on the
+ * node's own clock, which may drift.
  */
 final class VirtualScheduler extends AbstractScheduler {
   private static final double MAX_FREQUENCY_HZ = 1e6;
 
   private final Node node;
 
-  /** Called by Pekko while the node boots. */
+  /**
+   * Creates the scheduler of the simulated node that is currently starting. Pekko calls this
+   * constructor by reflection.
+   */
   public VirtualScheduler(Config config, LoggingAdapter log, ThreadFactory threads) {
     node =
         Objects.requireNonNull(
@@ -26,7 +30,8 @@ final class VirtualScheduler extends AbstractScheduler {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // The superclass declares it as abstract.
+  // The deprecated method must be implemented, because it is abstract in the superclass.
+  @SuppressWarnings("deprecation")
   public Cancellable schedule(
       FiniteDuration initial, FiniteDuration interval, Runnable task, ExecutionContext executor) {
     return node.schedule(initial.toNanos(), Math.max(1, interval.toNanos()), task, executor);

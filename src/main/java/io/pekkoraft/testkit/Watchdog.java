@@ -15,24 +15,30 @@ import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Fails a simulation or a test whose thread hangs. A simulation has only one thread, so a handler
- * that waits for a latch, or loops forever, would otherwise stop it without naming the seed.
+ * that waits for a latch or loops forever would otherwise block the test without reporting the
+ * seed.
  *
- * <p>The watchdog does not measure wall-clock time, because a thread with a low priority may get no
- * processor for minutes. It adds up the processor time that the thread uses and the time in which
- * the thread is blocked. When that sum reaches the limit without progress, the watchdog interrupts
- * the thread, and {@link #run} throws a {@link Hang}. Java can't stop a thread that ignores
- * interrupts, so in that case the watchdog prints the failure and halts the JVM.
+ * <p>The watchdog does not measure wall-clock time, because a thread with a low priority may not be
+ * scheduled for minutes. Instead, it adds up the processor time that the thread uses and the time
+ * during which the thread is blocked. When that sum reaches the limit without any progress, the
+ * watchdog interrupts the thread, and {@link #run} throws a {@link Hang}. Java cannot stop a thread
+ * that ignores interrupts, so in that case the watchdog prints the failure and halts the JVM.
  *
- * <p>The simulation stays on the caller's thread, instead of a thread that could be abandoned,
- * because the numbers of {@code ThreadLocalRandom} depend on the id of the thread.
+ * <p>The simulation runs on the caller's thread rather than on a separate thread that could be
+ * abandoned, because the numbers that {@code ThreadLocalRandom} produces depend on the id of the
+ * thread.
  *
- * <p>This class is public for the mutant tests, for the same reason as {@link NodeConfig}.
+ * <p>This class is not part of the public API. It is public only because the library's mutation
+ * tests use several class loaders, and package access does not work across class loaders.
  */
 @InternalApi
 public final class Watchdog {
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(250);
 
-  /** How long an interrupted thread may take to clean up, unless the limit is shorter. */
+  /**
+   * The maximum time that an interrupted thread is given to clean up before the JVM is halted. If
+   * the watchdog's limit is shorter, that limit applies instead.
+   */
   private static final Duration MAX_GRACE_PERIOD = Duration.ofMinutes(1);
 
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
@@ -43,10 +49,16 @@ public final class Watchdog {
   private final String subject;
   private final Duration limit;
 
-  /** The limit begins again whenever this value changes. */
+  /**
+   * Supplies the progress of the watched thread. Whenever the value changes, the time that counts
+   * toward the limit is reset to zero.
+   */
   private final LongSupplier progress;
 
-  /** The watchdog that already watched this thread, such as that of the test; null if none did. */
+  /**
+   * The enclosing watchdog that was already watching this thread, such as the watchdog of the whole
+   * test, or null if there is no enclosing watchdog.
+   */
   private final Watchdog outer = INNERMOST.get();
 
   private boolean stopped;
@@ -54,7 +66,7 @@ public final class Watchdog {
   private long lastCpuNanos = cpuNanos();
   private long nanosWithoutProgress;
 
-  /** Null until the limit is reached. */
+  /** The failure to throw, or null until the thread has reached the limit. */
   private volatile Hang hang;
 
   /** The failure of a thread that hangs. Its stack trace shows where the thread was hanging. */
@@ -72,17 +84,22 @@ public final class Watchdog {
     this.lastProgress = progress.getAsLong();
   }
 
-  /** Code that returns a value, and may throw checked exceptions. */
+  /**
+   * The code that a watchdog runs and watches. It returns a value and may throw checked exceptions.
+   */
   public interface Body<T, E extends Throwable> {
     T run() throws E;
   }
 
   /**
-   * Runs {@code body} on the current thread, and requires that it ends within the limit.
+   * Runs {@code body} on the current thread, and fails if it does not complete within the limit.
    *
-   * @param subject says what the thread runs, and how to repeat it
-   * @param limit 0 for no limit
-   * @throws Hang if the thread has reached the limit, whatever {@code body} returns or throws
+   * @param subject the text for the failure message that describes what the thread runs and how to
+   *     run it again
+   * @param limit the maximum time that the thread may spend computing or blocked, or zero for no
+   *     limit
+   * @throws Hang if the thread has reached the limit, regardless of what {@code body} returns or
+   *     throws
    */
   public static <T, E extends Throwable> T run(String subject, Duration limit, Body<T, E> body)
       throws E {
@@ -90,9 +107,11 @@ public final class Watchdog {
   }
 
   /**
-   * Runs a simulation, and requires that each of its steps ends within the limit.
+   * Runs a simulation on the current thread, and throws a {@link Hang} if any single step exceeds
+   * the step limit. The system property {@code sim.timeout-seconds} sets that limit, and the
+   * default is 120 seconds.
    *
-   * @param steps returns the number of steps so far
+   * @param steps returns the number of steps that the simulation has executed so far
    */
   public static <T, E extends Throwable> T runSteps(long seed, LongSupplier steps, Body<T, E> body)
       throws E {
@@ -101,14 +120,18 @@ public final class Watchdog {
   }
 
   /**
-   * Runs one seed with a limit for the whole run. This also covers a simulation without a {@link
-   * World}, and one that advances its virtual time forever.
+   * Runs a test with one seed, and throws a {@link Hang} if the whole run exceeds three times the
+   * step limit of {@link #runSteps}. Unlike that method, this method also works for a simulation
+   * that does not count steps, and it detects a simulation that advances its virtual time forever.
    */
   public static <T, E extends Throwable> T runSeed(String subject, Body<T, E> body) throws E {
     return run(subject, stepLimit().multipliedBy(3), body);
   }
 
-  /** Returns the failure if a watchdog of the current thread has reached its limit. */
+  /**
+   * Returns the failure of a watchdog that watches the current thread and has reached its limit, or
+   * empty if there is no such watchdog.
+   */
   public static Optional<Hang> hangOfCurrentThread() {
     for (var watchdog = INNERMOST.get(); watchdog != null; watchdog = watchdog.outer) {
       if (watchdog.hang != null) {
@@ -141,7 +164,7 @@ public final class Watchdog {
   private synchronized void stopAndThrowHang() {
     stopped = true;
     if (hang != null) {
-      Thread.interrupted(); // Clears the flag, which would fail the next test.
+      Thread.interrupted(); // Clear the interrupt flag, which would otherwise fail the next test.
       throw hang;
     }
   }
@@ -158,16 +181,22 @@ public final class Watchdog {
     if (hang == null) {
       checkProgress();
     } else if (nanosWithoutProgress < Math.min(limit.toNanos(), MAX_GRACE_PERIOD.toNanos())) {
-      thread.interrupt(); // The thread may have swallowed the last interrupt, and blocked again.
+      // Interrupt again, because the thread may have swallowed the previous interrupt and blocked
+      // again.
+      thread.interrupt();
     } else {
       halt();
     }
   }
 
   /**
-   * How much of the limit a thread has used since the last sample. A runnable thread is charged
-   * only its processor time, so waiting for a processor is free. Java also reports a thread as
-   * runnable while it is blocked in a system call, such as a read from a socket.
+   * Returns the nanoseconds since the previous sample that count toward the limit. A blocked thread
+   * is charged the whole sample interval. A runnable thread is charged only its processor time, so
+   * waiting for a processor does not count.
+   *
+   * <p>Java also reports a thread as runnable while it is blocked in a system call, such as a read
+   * from a socket. A thread that is in native code and has used no processor time therefore counts
+   * as blocked.
    */
   static long chargedNanos(Thread.State state, boolean isInNative, long usedCpuNanos) {
     var isBlocked = state != Thread.State.RUNNABLE || isInNative && usedCpuNanos == 0;
@@ -199,7 +228,8 @@ public final class Watchdog {
   }
 
   private void halt() {
-    // A test runner may buffer System.err, and would lose the text.
+    // Write directly to the file descriptor, because a test runner may buffer System.err, and the
+    // buffered text would be lost when the JVM halts.
     var console = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
     hang.printStackTrace(console);
     console.println("The thread has not reacted to an interrupt, so the watchdog halts the JVM.");

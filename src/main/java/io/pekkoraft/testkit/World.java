@@ -15,22 +15,27 @@ import scala.concurrent.CanAwait;
 import scala.concurrent.ExecutionContext;
 
 /**
- * The single-threaded event loop of a simulation. The seed determines which of the runnable tasks
- * is next. Virtual time advances only when no task can run, so a task takes no time unless {@link
- * Node#addTaskTime} is called.
+ * The single-threaded event loop of a simulation. It runs the actors, future callbacks and timers
+ * of all simulated nodes, so that a run depends only on its seed and can be replayed.
+ *
+ * <p>A <em>task</em> is work that is ready to run on a node, such as one run of an actor's mailbox.
+ * The seed determines which of the runnable tasks runs next. An <em>event</em> is an action that is
+ * scheduled for a virtual time, such as a timer or an injected fault. Virtual time advances to the
+ * next event only when no task can run, so a task takes no time unless {@link Node#addTaskTime} is
+ * called.
  */
 final class World {
   private static final int MAX_MAILBOX_SIZE = 10_000;
   private static final int STEPS_PER_MAILBOX_CHECK = 64;
 
   /**
-   * The maximum number of tasks and events at one instant of virtual time. Actors that answer each
-   * other's messages forever would otherwise keep the virtual time, and so every timeout, from
-   * advancing.
+   * The maximum number of tasks and events that may run at one instant of virtual time before the
+   * run fails with a livelock. Without this limit, actors that answer each other's messages forever
+   * would keep virtual time from advancing, and no timeout would ever expire.
    */
   static final int MAX_STEPS_PER_INSTANT = 1_000_000;
 
-  /** The node whose code runs, or is booted, on this thread. */
+  /** The node that is currently running or starting on this thread. */
   private static final ThreadLocal<Node> CURRENT = new ThreadLocal<>();
 
   private final Thread thread = Thread.currentThread();
@@ -57,14 +62,15 @@ final class World {
   }
 
   /**
-   * A separate source of random numbers for each component, so that a draw by one component does
-   * not change the numbers that the others get.
+   * Returns a new random number generator that is derived from the seed. Each component uses its
+   * own generator, so that an additional draw by one component does not change the numbers that
+   * other components receive.
    */
   SplittableRandom random() {
     return seeds.split();
   }
 
-  /** Virtual nanoseconds since the start. */
+  /** Returns the virtual time, in nanoseconds since the start of the simulation. */
   long now() {
     return now;
   }
@@ -73,7 +79,7 @@ final class World {
     return CURRENT.get();
   }
 
-  /** Ends the run with this reason at the next step. */
+  /** Records a failure, which aborts the run at the next step. Only the first failure is kept. */
   void fail(Throwable reason) {
     if (failure == null) {
       failure = reason;
@@ -82,16 +88,19 @@ final class World {
 
   // Scheduling.
 
-  /** Schedules an event of the simulation, such as a fault. */
+  /**
+   * Schedules an event that belongs to no node, such as an injected fault, to run after {@code
+   * nanos} of virtual time.
+   */
   Cancellable after(long nanos, Runnable action) {
     return schedule(null, nanos, 0, action, null);
   }
 
   /**
-   * Schedules a timer of a node; its action runs on {@code executor}.
+   * Schedules a timer of a node. When the timer fires, its action runs on {@code executor}.
    *
    * @param nanos the delay until the first run
-   * @param periodNanos the delay between later runs; 0 for a timer that runs once
+   * @param periodNanos the delay between later runs, or 0 for a timer that runs once
    */
   Cancellable schedule(
       Node node, long nanos, long periodNanos, Runnable action, ExecutionContext executor) {
@@ -102,7 +111,10 @@ final class World {
     return event;
   }
 
-  /** Queues a task of a node. Tasks of a process that has ended are dropped. */
+  /**
+   * Queues a task of a node. The task is dropped if the node is no longer alive, and is parked if
+   * the node cannot run it yet (see {@link Node#park}).
+   */
   void execute(Node node, Runnable body) {
     requireOwnThread("a task");
     if (node.isAlive() && !node.park(body)) {
@@ -111,7 +123,8 @@ final class World {
   }
 
   /**
-   * Rejects calls from other threads, because they would make the run depend on more than its seed.
+   * Rejects a call from any thread other than the simulation's thread, because such a call would
+   * make the run depend on more than its seed.
    */
   private void requireOwnThread(String what) {
     if (Thread.currentThread() != thread) {
@@ -123,7 +136,10 @@ final class World {
     }
   }
 
-  /** Holds back the queued tasks that a paused or busy node can't run yet. */
+  /**
+   * Moves the queued tasks that a paused or busy node cannot run yet from the run queue to the
+   * node's parked tasks (see {@link Node#park}).
+   */
   void parkAll(Node node) {
     runnable.removeIf(task -> task.node() == node && node.park(task.body()));
   }
@@ -139,7 +155,7 @@ final class World {
     private boolean done;
     private boolean cancelled;
 
-    /** The next repetition of a periodic timer; null until this timer has run. */
+    /** The next repetition of a periodic timer, or null if no repetition has been scheduled. */
     private Cancellable next;
 
     private Event(
@@ -170,7 +186,9 @@ final class World {
         return;
       }
       if (node != null && node.park(this::fire)) {
-        return; // The scheduler of a paused node is stopped as well, and continues later.
+        // The scheduler of a paused node is paused as well, so the timer fires when the node
+        // resumes.
+        return;
       }
       done = true;
       if (node == null) {
@@ -181,8 +199,8 @@ final class World {
     }
 
     /**
-     * Runs a periodic timer with a fixed delay, not at a fixed rate, so that it fires only once
-     * after a pause.
+     * Runs the action of a periodic timer, and schedules the next repetition. The timer uses a
+     * fixed delay rather than a fixed rate, so it fires only once after its node has been paused.
      */
     private void repeat() {
       action.run();
@@ -211,8 +229,10 @@ final class World {
   // Running.
 
   /**
-   * Runs until {@code condition} holds, or until {@code deadline}, in virtual nanoseconds. Returns
-   * whether the condition holds.
+   * Runs the simulation until {@code condition} holds or virtual time reaches {@code deadline}.
+   *
+   * @param deadline the virtual time in nanoseconds
+   * @return true if the condition holds, or false if the deadline was reached first
    */
   boolean runUntil(BooleanSupplier condition, long deadline) {
     return runWithoutBlocking(
@@ -244,10 +264,11 @@ final class World {
   }
 
   /**
-   * Fails the run in a livelock, or if the {@link Watchdog} has found a hang. An actor may have
-   * caught the watchdog's interrupt, and would block again with its next message.
+   * Counts one task or event, and fails the run if there is a livelock or if the {@link Watchdog}
+   * has detected a hang. The hang is checked here because an actor may have caught the watchdog's
+   * interrupt, and would block again on its next message.
    *
-   * @param node null for an event of the simulation itself
+   * @param node the node that runs the step, or null for an event of the simulation itself
    */
   private void countStep(Node node, Runnable body) {
     Watchdog.hangOfCurrentThread().ifPresent(this::fail);
@@ -319,8 +340,10 @@ final class World {
   }
 
   /**
-   * Fails the run if a mailbox exceeds {@link #MAX_MAILBOX_SIZE}. Most tasks take no virtual time,
-   * so only a mailbox that grows without a limit gets that long.
+   * Fails the run if the task's mailbox has more than {@link #MAX_MAILBOX_SIZE} messages, plus an
+   * allowance for the events that the node has replayed. Most tasks take no virtual time, so a
+   * mailbox only becomes that long if it grows without limit. Only one in {@code
+   * STEPS_PER_MAILBOX_CHECK} steps is checked.
    */
   private void requireBoundedMailbox(Task task) {
     if (trace.steps() % STEPS_PER_MAILBOX_CHECK == 0
@@ -344,7 +367,10 @@ final class World {
     }
   }
 
-  /** Runs {@code body}, which boots the node. While it blocks, other tasks run. */
+  /**
+   * Runs {@code body}, which starts the node. Whenever {@code body} waits for a future, the queued
+   * tasks are run.
+   */
   void boot(Node node, Runnable body) {
     try {
       runWithoutBlocking(
@@ -353,14 +379,17 @@ final class World {
             return null;
           });
     } catch (RuntimeException | Error e) {
-      throwFailure(); // Prefer a recorded failure, because e may be only its consequence.
+      // Throw a recorded failure in preference to e, which may be only a consequence of that
+      // failure.
+      throwFailure();
       throw e;
     }
   }
 
   /**
-   * Runs {@code body}. Whenever it waits for a future, runs the queued tasks first, because the
-   * simulation has no other thread that could complete the future.
+   * Runs {@code body} in such a way that the queued tasks are run whenever {@code body} waits for a
+   * future. The simulation has no other thread that could complete the future. A blocking call from
+   * inside a task fails the run.
    */
   private <T> T runWithoutBlocking(Supplier<T> body) {
     var drainBeforeWaiting =
@@ -378,7 +407,8 @@ final class World {
             var before = CURRENT.get();
             drain();
             CURRENT.set(before);
-            throwFailure(); // After a failure, no task runs any more.
+            // Do not wait after a failure, because no task runs anymore to complete the future.
+            throwFailure();
             return awaited.apply();
           }
         };

@@ -1,11 +1,14 @@
 /**
- * For the tests of an application. {@link io.pekkoraft.testkit.Simulation} runs the production
- * peers and stores on one thread, in virtual time, over a network and disks that fail, and checks
- * the safety properties of Raft (Figure 3). A run can be repeated with its seed.
+ * Tools for testing an application's state machines. {@link io.pekkoraft.testkit.Simulation} runs
+ * the production code of the peers (the members of a Raft group) and their storage on one thread,
+ * in virtual time, with a simulated network and simulated disks that can fail. It checks the safety
+ * properties of Raft (Figure 3 of the Raft paper). A run can be reproduced from its seed.
  *
- * <p>{@link io.pekkoraft.testkit.ProbedPeer} lets probes play the other peers of one real peer.
+ * <p>{@link io.pekkoraft.testkit.ProbedPeer} runs one real peer, and lets test probes act as the
+ * other peers of its group.
  *
- * <p>{@code Evolution} tests the compatibility of stored data.
+ * <p>{@code Evolution} checks that a new version of the application can read the data that an
+ * earlier version has stored.
  */
 @ApiMayChange
 package io.pekkoraft.testkit;

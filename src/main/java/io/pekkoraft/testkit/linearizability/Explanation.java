@@ -2,7 +2,12 @@ package io.pekkoraft.testkit.linearizability;
 
 import java.util.StringJoiner;
 
-/** Explains in text why a {@link Prefix} of a linearization can't be extended. */
+/**
+ * Creates the text that explains a failed or undecided linearizability check. The text starts from
+ * the {@link Prefix} (partial linearization) with which the search came furthest. It lists the last
+ * operations of that prefix, the resulting state, and the result that the state machine would
+ * return for the operations that could come next.
+ */
 final class Explanation<S> {
   private static final int MAX_LISTED_OPERATIONS = 10;
 

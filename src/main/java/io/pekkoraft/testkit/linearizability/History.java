@@ -8,9 +8,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The calls of clients and their results. A history records only the order of calls and returns,
- * not their times. Record a call before the command is sent, and its return after the reply has
- * arrived. Thread-safe.
+ * A record of the requests that clients have sent and of their results, which {@link
+ * Linearizability} can check. A history records only the order of calls and returns, not their
+ * times. Record a call before the request is sent, and record its return after the reply has
+ * arrived. This class is thread-safe.
  *
  * <pre>{@code
  * var add = history.called("client 1", new Add(1));
@@ -24,10 +25,11 @@ public final class History {
   private long lastPosition;
 
   /**
-   * Records that a request is sent.
+   * Records that a client is about to send a request.
    *
-   * @param client the caller, as it is named in a report
+   * @param client the caller, whose string form appears in failure reports
    * @param request a {@link io.pekkoraft.Command} or a {@link io.pekkoraft.Query}
+   * @return the handle with which to record the outcome of the request
    */
   public synchronized Call called(Object client, Object request) {
     var call = new Call(new Operation(client, request, ++lastPosition, NEVER, Optional.empty()));
@@ -36,21 +38,26 @@ public final class History {
   }
 
   /**
-   * All operations that may have taken effect, in the order of their calls. A call that has not
-   * ended counts as an operation with an unknown outcome.
+   * Returns all operations that may have taken effect, in the order of their calls. Calls that were
+   * marked as {@linkplain Call#refused refused} are omitted. A call whose outcome has not been
+   * recorded yet counts as an operation with an unknown outcome.
    */
   public synchronized List<Operation> operations() {
     return calls.stream().filter(call -> !call.refused).map(call -> call.operation).toList();
   }
 
-  /** The position of the latest call or return; 0 if there is none. */
+  /**
+   * Returns the position of the most recent call or return, or 0 if the history is empty. Calls and
+   * returns are numbered consecutively from 1, in the order in which they are recorded.
+   */
   public synchronized long position() {
     return lastPosition;
   }
 
   /**
-   * A pending call. At most one of {@link #returned}, {@link #unknown} and {@link #refused} may be
-   * invoked, once; a second invocation throws {@link IllegalStateException}.
+   * A handle with which to record the outcome of one call. Invoke at most one of {@link #returned},
+   * {@link #unknown} and {@link #refused}, and only once. A second invocation throws {@link
+   * IllegalStateException}.
    */
   public final class Call {
     private Operation operation;
@@ -61,7 +68,11 @@ public final class History {
       this.operation = operation;
     }
 
-    /** Records that the reply has arrived. */
+    /**
+     * Records that the reply has arrived.
+     *
+     * @param result the result that the reply contains, which must not be null
+     */
     public void returned(Object result) {
       Objects.requireNonNull(result, "result must not be null");
       synchronized (History.this) {
@@ -77,8 +88,8 @@ public final class History {
     }
 
     /**
-     * Records that the outcome is unknown: the request may take effect at any time after its call,
-     * or never.
+     * Records that the outcome is unknown, for example after a timeout. The request may take effect
+     * at any time after its call, or never.
      */
     public void unknown() {
       synchronized (History.this) {
@@ -86,7 +97,10 @@ public final class History {
       }
     }
 
-    /** Records that the request has certainly not taken effect. */
+    /**
+     * Records that the request was rejected and has definitely not taken effect. The
+     * linearizability check ignores such a request.
+     */
     public void refused() {
       synchronized (History.this) {
         end();

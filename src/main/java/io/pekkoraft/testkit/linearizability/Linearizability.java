@@ -8,9 +8,10 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Checks a {@link History} with the user's state machine as the specification: is there an order of
- * the operations, each at some moment between its call and its return, in which the state machine
- * gives the recorded results?
+ * Checks whether a {@link History} is linearizable, using the application's state machine as the
+ * specification. The check searches for an order of the operations in which each operation takes
+ * effect at some moment between its call and its return, and in which the state machine returns the
+ * recorded results.
  *
  * <pre>{@code
  * var history = new History();
@@ -19,14 +20,17 @@ import java.util.function.Function;
  * Linearizability.of(new Counter()).requireLinearizable(history);
  * }</pre>
  *
- * <p>The search is that of Wing and Gong (Testing and Verifying Concurrent Objects, 1993) with the
- * memoization of Lowe (Testing for Linearizability, 2017). It is bounded by steps and not by time,
- * so that the same history gets the same verdict on any machine.
+ * <p>The search algorithm is that of Wing and Gong (Testing and Verifying Concurrent Objects, 1993)
+ * with the memoization of Lowe (Testing for Linearizability, 2017). The search is limited by a
+ * number of steps rather than by time, so that the same history receives the same verdict on any
+ * computer.
  *
- * <p>Results, states and commands are compared by {@code equals}. A history does not contain log
- * positions, so each handler is called with index 0 and term 0 in its context. Use a state machine
- * that depends on no context and starts no timer. {@code Simulation.linearizable} knows the log,
- * and has no such limit.
+ * <p>Results, states and commands are compared with {@code equals}. A history does not contain log
+ * positions, so each command handler is called with index 0 and term 0 in its context. Use this
+ * class only for a state machine that does not depend on its context and starts no timers. {@code
+ * Simulation.linearizable} has access to the log, and does not have this restriction.
+ *
+ * <p>Instances are immutable: {@link #perKey} and {@link #maxSteps} return a modified copy.
  */
 public final class Linearizability {
   private static final long DEFAULT_MAX_STEPS = 1_000_000;
@@ -41,17 +45,17 @@ public final class Linearizability {
     this.maxSteps = maxSteps;
   }
 
-  /** A check with this state machine as the specification. */
+  /** Creates a check that uses the given state machine as the specification. */
   public static Linearizability of(StateMachine<?> machine) {
     return new Linearizability(machine, request -> "all", DEFAULT_MAX_STEPS);
   }
 
   /**
-   * Checks the operations of each key separately, which can take far fewer steps. A history is
-   * linearizable if the history of each key is linearizable (Herlihy and Wing 1990), provided that
-   * no operation reads or changes another key.
+   * Returns a copy of this check that checks the operations of each key separately, which can take
+   * far fewer steps. A history is linearizable if the history of each key is linearizable (Herlihy
+   * and Wing 1990), provided that no operation reads or changes the data of another key.
    *
-   * @param type the common type of all commands and queries
+   * @param type the common supertype of all commands and queries
    * @param keyOf returns the key of a command or query
    */
   public <T> Linearizability perKey(Class<T> type, Function<T, ?> keyOf) {
@@ -59,17 +63,19 @@ public final class Linearizability {
   }
 
   /**
-   * Sets the maximum number of search steps for each key; one million by default. If a search
-   * reaches the limit, its verdict is {@link Verdict.Undecided}.
+   * Returns a copy of this check with a different maximum number of search steps for each key. The
+   * default is one million. If a search reaches the limit, its verdict is {@link
+   * Verdict.Undecided}.
    */
   public Linearizability maxSteps(long steps) {
     return new Linearizability(machine, keyOf, steps);
   }
 
   /**
-   * Checks a history, and throws unless it is linearizable.
+   * Checks a history, and throws an error unless the history is found to be linearizable.
    *
-   * @throws AssertionError if the history is not linearizable, or if the search is undecided
+   * @throws AssertionError if the history is not linearizable, or if the search reaches its step
+   *     limit without a decision
    */
   public void requireLinearizable(History history) {
     var verdict = check(history);
@@ -79,8 +85,10 @@ public final class Linearizability {
   }
 
   /**
-   * Checks a history. The verdict is "not linearizable" if the operations of any key are not
-   * linearizable. Otherwise it is "undecided" if the search for any key reached its limit of steps.
+   * Checks a history and returns the verdict. The verdict is {@link Verdict.NotLinearizable} if the
+   * operations of any key are not linearizable. Otherwise it is {@link Verdict.Undecided} if the
+   * search for any key has reached its step limit, and {@link Verdict.Linearizable} if no search
+   * has.
    */
   public Verdict check(History history) {
     return check(new Model<>(machine), history);

@@ -13,7 +13,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The sequential specification of a linearizability check: runs single requests on a state machine.
+ * The sequential specification of a linearizability check. It runs one request at a time directly
+ * on the handlers of the application's state machine, without a Raft log, so that {@link Search}
+ * can compare the results with the recorded results.
  */
 final class Model<S> {
   private static final CommandContext CONTEXT = CommandContext.of(LogIndex.ZERO, Term.ZERO);
@@ -36,10 +38,13 @@ final class Model<S> {
     return emptyState;
   }
 
-  /** The result of a request, and the state after it. */
+  /** The result of a request, and the state after that request. */
   record Step<S>(Object result, S state) {}
 
-  /** The result and the next state; empty if the handler fails. */
+  /**
+   * Runs a request in the given state, and returns the result and the next state. Returns empty if
+   * the handler throws.
+   */
   Optional<Step<S>> effect(S state, Object request) {
     try {
       if (request instanceof Query<?> query) {
@@ -53,8 +58,9 @@ final class Model<S> {
   }
 
   /**
-   * The state after the operation; empty if the operation fails in {@code state}, or if its result
-   * differs from the recorded result.
+   * Returns the state after the operation, or empty if the operation cannot have taken effect in
+   * {@code state}. That is the case if the handler throws, or returns a result that differs from
+   * the recorded result.
    */
   Optional<S> stateAfter(S state, Operation operation) {
     return effect(state, operation.request())
@@ -63,7 +69,9 @@ final class Model<S> {
   }
 
   /**
-   * Whether the request starts a timer in this state, or has an effect that depends on its context.
+   * Returns true if the request starts or cancels a timer in this state, or if its effect differs
+   * between two sample contexts (log index, term and timestamp). A history contains neither timers
+   * nor contexts, so the verdict may be wrong for such a request.
    */
   boolean needsLog(S state, Object request) {
     if (!(request instanceof Command<?> command)) {

@@ -9,15 +9,20 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The beginning of a linearization: operations in the order in which they may have taken effect.
+ * A partial linearization: the first operations of a history, in an order in which they may have
+ * taken effect. {@link Search} extends prefixes one operation at a time, until a prefix contains
+ * all operations with a known result. Each prefix links to the prefix that it extends.
  *
  * @param before the prefix without its last operation, or null if this prefix is empty
  * @param last the last operation, or null if this prefix is empty
- * @param state the state after the last operation
- * @param pending the operations with a known result that may come next, because they were called
- *     before {@link #deadline()}; sorted by their returns
- * @param everPending the number of operations that were ever pending
- * @param unknown the operations with an unknown outcome that are assumed to have taken effect
+ * @param state the state of the state machine after the last operation
+ * @param pending the operations with a known result that are not in this prefix and may come next,
+ *     because they were called before {@link #deadline()}. They are sorted by the positions of
+ *     their returns
+ * @param everPending the number of operations that are pending now or were pending earlier. This is
+ *     the index of the next operation to become pending, in the order of calls
+ * @param unknown the operations with an unknown outcome that this prefix assumes to have taken
+ *     effect
  * @param length the number of operations in this prefix that have a known result
  */
 record Prefix<S>(
@@ -30,17 +35,18 @@ record Prefix<S>(
     int length) {
 
   /**
-   * The earliest return of any pending operation. An operation that was called after this deadline
-   * can't come next.
+   * Returns the earliest position at which any pending operation returned, or {@link
+   * Operation#NEVER} if no operation is pending. An operation that was called after this position
+   * cannot come next, because the operation that had already returned must precede it.
    */
   long deadline() {
     return pending.isEmpty() ? Operation.NEVER : pending.first().returned();
   }
 
   /**
-   * The key for memoization. Two prefixes with equal keys can be extended by the same operations
-   * with a known result. They may differ in which operations with an unknown outcome they already
-   * contain.
+   * The key under which the search remembers the prefixes that it has visited. Two prefixes with
+   * equal keys can be extended by the same operations with a known result. The two prefixes may
+   * still differ in which operations with an unknown outcome they contain.
    */
   record MemoKey<S>(NavigableSet<Operation> pending, S state) {}
 
@@ -55,7 +61,7 @@ record Prefix<S>(
   }
 
   /**
-   * This prefix, extended by a pending operation that leads to the state {@code next}.
+   * Returns this prefix extended by a pending operation that leads to the state {@code next}.
    *
    * @param calls all operations with a known result, in the order of their calls
    */
@@ -67,8 +73,8 @@ record Prefix<S>(
   }
 
   /**
-   * Adds to {@code pending} the operations that were called before the deadline. Each of them may
-   * make the deadline earlier.
+   * Returns a copy of this prefix in which the operations that were called before the deadline have
+   * been added to {@code pending}. Each added operation may make the deadline earlier.
    */
   Prefix<S> withNewPending(List<Operation> calls) {
     var extended = new TreeSet<>(pending);
@@ -80,7 +86,7 @@ record Prefix<S>(
     return new Prefix<>(before, last, state, extended, next, unknown, length);
   }
 
-  /** All operations, first to last. */
+  /** Returns all operations of this prefix, from first to last. */
   List<Operation> operations() {
     var operations = new ArrayList<Operation>();
     for (var prefix = this; prefix.before != null; prefix = prefix.before) {

@@ -10,18 +10,22 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Searches for a linearization, best first: it prefers long prefixes, and those that assume the
- * effects of few operations with an unknown outcome ("unknown operations").
+ * Searches for a linearization of a list of operations, on behalf of {@link Linearizability}. The
+ * search repeatedly extends a {@link Prefix} (a partial linearization) by one operation. An
+ * operation whose outcome is unknown, for example after a timeout, is called an "unknown operation"
+ * and may or may not have taken effect. The search is best-first: it prefers long prefixes, and
+ * prefixes that contain few unknown operations.
  *
  * <p>Two prefixes with the same remaining operations and the same state have the same {@link
- * Prefix.MemoKey}, and the search needs to extend only one of them (Lowe's memoization). They may
- * contain different unknown operations, however. So a prefix is dropped only if it contains all the
- * unknown operations of an earlier prefix with the same memo key.
+ * Prefix.MemoKey}, and normally only one of the two needs to be extended (Lowe's memoization).
+ * However, the two prefixes may contain different unknown operations. A prefix is therefore dropped
+ * only if it contains all the unknown operations of an earlier prefix with the same memo key.
  */
 final class Search<S> {
   /**
-   * Each unknown operation in a prefix lowers its score by this amount; each other operation raises
-   * it by one.
+   * The amount by which each operation with an unknown outcome lowers the score of a prefix. Each
+   * operation with a known result raises the score by one, and the prefix with the highest score is
+   * extended first.
    */
   private static final int UNKNOWN_PENALTY = 8;
 
@@ -32,10 +36,16 @@ final class Search<S> {
   private final List<Operation> known;
   private final List<Operation> unknown;
 
-  /** For each unknown operation, the previous one with an equal command, or null. */
+  /**
+   * Maps each operation with an unknown outcome to the previous such operation that has an equal
+   * command, or to null if there is no such operation.
+   */
   private final Map<Operation, Operation> previousEqual = new HashMap<>();
 
-  /** For each memo key, the sets of unknown operations of the prefixes visited so far. */
+  /**
+   * For each memo key, one entry for each prefix visited so far: the set of operations with an
+   * unknown outcome that the prefix contains.
+   */
   private final Map<Prefix.MemoKey<S>, List<Set<Operation>>> visited = new HashMap<>();
 
   private final PriorityQueue<Task<S>> tasks = new PriorityQueue<>();
@@ -44,10 +54,12 @@ final class Search<S> {
   private long steps;
 
   /**
-   * A prefix to be extended, by an operation that has returned or by an unknown one.
+   * A prefix that is waiting to be extended.
    *
-   * @param number the sequence number of the task. Among tasks with equal scores the newest runs
-   *     first, so that the search is depth-first
+   * @param byUnknown true to extend the prefix by an operation with an unknown outcome, or false to
+   *     extend it by an operation that has returned
+   * @param number the sequence number of the task. Among tasks with equal scores the newest task
+   *     runs first, so that the search is depth-first
    */
   private record Task<S>(Prefix<S> prefix, boolean byUnknown, long number)
       implements Comparable<Task<S>> {
@@ -64,7 +76,10 @@ final class Search<S> {
   }
 
   /**
-   * @param operations in the order of their calls
+   * Creates a search that starts from the empty prefix. Queries with an unknown outcome are
+   * ignored, because they have neither an effect nor a result to check.
+   *
+   * @param operations the operations to linearize, in the order of their calls
    */
   Search(Model<S> model, List<Operation> operations) {
     this.model = model;
@@ -78,8 +93,8 @@ final class Search<S> {
   }
 
   /**
-   * Fills {@link #previousEqual}. Unknown operations with equal commands are interchangeable, so
-   * the search tries them only in the order of their calls.
+   * Fills {@link #previousEqual}. Operations that have an unknown outcome and equal commands are
+   * interchangeable, so the search tries them only in the order of their calls.
    */
   private void linkEqualCommands() {
     var newest = new HashMap<Object, Operation>();
@@ -108,28 +123,34 @@ final class Search<S> {
     return tasks.isEmpty();
   }
 
-  /** The number of tried operations and compared prefixes. */
+  /**
+   * Returns the number of steps so far. Trying one operation counts as a step, and so does
+   * comparing a prefix with one previously visited prefix.
+   */
   long steps() {
     return steps;
   }
 
-  /** The linearization if it is {@link #found}, otherwise the prefix with the latest deadline. */
+  /**
+   * Returns the complete linearization if the search has {@link #found} one. Otherwise returns the
+   * prefix that came furthest, which is the prefix with the latest {@link Prefix#deadline}.
+   */
   Prefix<S> furthest() {
     return furthest;
   }
 
   /**
-   * Extends the prefix by a read whose recorded result matches the state. No other order needs to
-   * be tried, because a read does not change the state.
+   * Extends the prefix by a pending read whose recorded result matches the prefix's state. If there
+   * is such a read, no other extension needs to be tried, because a read does not change the state.
    *
-   * @return whether such a read is pending
+   * @return true if such a read was found
    */
   private boolean extendByRead(Prefix<S> prefix) {
     return prefix.pending().stream().anyMatch(next -> next.isRead() && extendBy(next, prefix));
   }
 
   private void extendByCommands(Prefix<S> prefix) {
-    // The operation that returned first is added last, so the search extends it first.
+    // Queue the operation that returned first as the last task, because the newest task runs first.
     for (var next : prefix.pending().descendingSet()) {
       if (!next.isRead()) {
         extendBy(next, prefix);
@@ -164,7 +185,7 @@ final class Search<S> {
     return !assumed.contains(operation) && (previous == null || assumed.contains(previous));
   }
 
-  /** Queues the prefix for extension, unless a prefix visited earlier makes it redundant. */
+  /** Queues the prefix for extension, unless a previously visited prefix makes it redundant. */
   private void visit(Prefix<S> prefix) {
     var assumed = visited.computeIfAbsent(prefix.memoKey(), key -> new ArrayList<>(1));
     steps += assumed.size();

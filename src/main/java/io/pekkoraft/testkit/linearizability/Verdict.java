@@ -1,24 +1,35 @@
 package io.pekkoraft.testkit.linearizability;
 
-/** Whether a {@link History} is linearizable. */
+/**
+ * The result of checking a {@link History} with {@link Linearizability}: the history is
+ * linearizable, is not linearizable, or could not be decided within the step limit.
+ */
 public sealed interface Verdict {
   /**
-   * The number of steps that the search took, which does not depend on the speed of the machine.
+   * Returns the number of steps that the search took. The number does not depend on the speed of
+   * the computer.
    */
   long steps();
 
   /**
-   * Some order of the operations explains all results: in that order, the state machine returns
-   * them.
+   * The history is linearizable: there is a valid order of the operations in which the state
+   * machine returns all recorded results.
+   *
+   * @param steps the number of search steps for all keys together
    */
   record Linearizable(long steps) implements Verdict {}
 
   /**
-   * No order explains the results.
+   * The history is not linearizable: there is no valid order of the operations in which the state
+   * machine returns the recorded results.
    *
-   * @param firstUnexplained the first operation, in the order of returns, that can't be explained:
-   *     some order explains the results of all operations that returned earlier, but none explains
-   *     this result as well
+   * @param key the key whose operations are not linearizable (see {@link Linearizability#perKey})
+   * @param firstUnexplained the first operation, in the order of returns, whose result cannot be
+   *     explained. Some order explains the results of all operations that returned earlier, but no
+   *     order explains this result as well
+   * @param explanation a readable description of the best partial order that was found, and of the
+   *     operations that could come next
+   * @param steps the number of search steps for all keys that were checked
    */
   record NotLinearizable(Object key, Operation firstUnexplained, String explanation, long steps)
       implements Verdict {
@@ -29,10 +40,16 @@ public sealed interface Verdict {
   }
 
   /**
-   * The search reached its limit of steps.
+   * The search reached its step limit before it could decide whether the history is linearizable.
+   * {@link Linearizability#perKey} or a higher {@link Linearizability#maxSteps} may lead to a
+   * decision.
    *
-   * @param firstUnexplained the first operation, in the order of returns, that the search had not
-   *     explained when it stopped
+   * @param key the first key whose search reached the limit
+   * @param firstUnexplained the first operation, in the order of returns, whose result the search
+   *     had not explained when it stopped
+   * @param explanation a readable description of the best partial order that was found, and of the
+   *     operations that could come next
+   * @param steps the number of search steps for this key
    */
   record Undecided(Object key, Operation firstUnexplained, String explanation, long steps)
       implements Verdict {
