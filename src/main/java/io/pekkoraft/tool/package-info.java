@@ -1,5 +1,5 @@
 /**
- * The command line, the demos and the migration. They may use every layer of the library, and ship
- * only in the executable jar.
+ * The command-line tool, the demos, and the migration from and to other journals. These packages
+ * may use every layer of the library, and are shipped only in the executable jar.
  */
 package io.pekkoraft.tool;

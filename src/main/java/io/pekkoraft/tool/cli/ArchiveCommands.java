@@ -26,13 +26,24 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The commands for the archive of a running node. */
+/**
+ * The subcommands of {@code ctl} that work with the archive of a running cluster. The archive is
+ * the continuous backup for point-in-time recovery, which consists of base backups and of segments
+ * with the later writes.
+ *
+ * <p>The commands list the restorable times, request a base backup, let the cluster claim the
+ * archive location, and restore a deleted entity. They also close the cluster for writes before a
+ * standby cluster takes over, and open it again.
+ */
 final class ArchiveCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private ArchiveCommands() {}
 
-  /** Needs a zone, so that a time means the same on each machine. */
+  /**
+   * Parses a time on the command line. The time must include a UTC offset, so that it means the
+   * same instant on every machine.
+   */
   static final class Time implements ITypeConverter<Instant> {
     @Override
     public Instant convert(String text) {
@@ -190,7 +201,8 @@ final class ArchiveCommands {
 
     @Override
     public Integer call() {
-      if (forces) { // First, because a request that fails may still have had its effect.
+      // Warn before sending, because a request that fails may still have taken effect.
+      if (forces) {
         ctl.warn(OrderlyStop.FORCED_OPEN_WARNING);
       }
       var request = new ArchiveApi.OpenRequest(Optional.of(forces));
@@ -234,7 +246,9 @@ final class ArchiveCommands {
     @Override
     public Integer call() {
       var entity = archive.entity(ctl, scratch, progress, qualified(id), time);
-      // The download may take long, so the check follows it, and also finds an erasure meanwhile.
+      // Check for an erasure (the physical removal of deleted data) only after the download. The
+      // download may take a long time, and the check must also find an erasure that happened in the
+      // meantime.
       if (!mayUndoErasure && archive.read(ctl, planner -> planner.mayHaveErasedSince(time))) {
         throw new CommandException(
             ExitCode.FAILED,

@@ -14,8 +14,9 @@ import io.pekkoraft.tool.migration.file.ReadablePayload;
 import java.util.Optional;
 
 /**
- * Shows the events that the command line has read from an archive. Unlike a node, it does not have
- * the application's serializers, so it decodes only JSON, CBOR and strings.
+ * Converts events that the command-line tool has read from the archive (the continuous backup) into
+ * the form that {@code ctl events} prints. Unlike a node, the tool does not have the application's
+ * serializers, so it can decode only JSON, CBOR and string payloads.
  */
 final class ArchivedEvents {
   private static final ObjectReader JSON =

@@ -30,7 +30,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Verifies and restores backups. {@link Create}, which needs a running cluster, is part of ctl. */
+/**
+ * The {@code backup} command, whose subcommands list, verify and restore backups without contacting
+ * a cluster. They accept either a single backup or an archive, which is the continuous backup for
+ * point-in-time recovery. The subcommands for a standby cluster are in {@link StandbyCommands}.
+ *
+ * <p>{@link Create} writes a backup. It needs a running cluster, so it is registered as {@code ctl
+ * backup} instead.
+ */
 @Command(
     name = "backup",
     description = "Lists, verifies or restores an archive or a backup, and runs a standby.",
@@ -46,7 +53,10 @@ final class BackupCommand {
 
   private BackupCommand() {}
 
-  /** A subcommand that reads a backup or an archive. */
+  /**
+   * The base class of the subcommands that read a single backup or an archive from a given
+   * location.
+   */
   abstract static class Subcommand extends CliCommand implements Runnable {
     @Parameters(
         index = "0",
@@ -56,7 +66,11 @@ final class BackupCommand {
 
     @Mixin ProgressBar progress;
 
-    /** An archive that has yet to begin, or is gone, is neither a backup nor an archive. */
+    /**
+     * Returns true if the location contains a single backup. This is not simply the opposite of
+     * {@link #isArchive}: both methods return false for a directory in which an archive has not
+     * been created yet or has been deleted.
+     */
     final boolean isBackup() {
       return !isArchive() && Files.exists(Path.of(location, BackupDirectory.MANIFEST));
     }
@@ -97,7 +111,10 @@ final class BackupCommand {
             + " plain groups of the node that answers."
       })
   static final class Create extends CtlCommand.Subcommand {
-    /** Longer than the node waits for another node, so that its error arrives first. */
+    /**
+     * The request timeout. It is longer than the time that the contacted node waits for another
+     * node, so that the node's more specific error arrives first.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Parameters(paramLabel = "DIR", description = "A new or empty directory.")

@@ -5,7 +5,10 @@ import java.io.PrintWriter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** The output and the terminal of a command. */
+/**
+ * The base class of commands that print output or ask the user a question. It uses picocli's output
+ * streams rather than {@code System.out}, so that tests can replace them.
+ */
 abstract class CliCommand {
   @Spec CommandSpec spec;
 
@@ -14,8 +17,8 @@ abstract class CliCommand {
   }
 
   /**
-   * Prints a line with its control characters escaped, because the text may come from a server or
-   * from a damaged file.
+   * Prints a line on standard output. Control characters are escaped, because the text may come
+   * from a server or from a corrupt file.
    */
   final void println(String line) {
     out().println(PrintableText.line(line));
@@ -27,7 +30,10 @@ abstract class CliCommand {
     spec.commandLine().getErr().flush();
   }
 
-  /** See {@link Main#ask}. */
+  /**
+   * Asks the user a question on the terminal, and returns the answer, or an empty string if there
+   * is no terminal. See {@link Main#ask}.
+   */
   final String ask(String question) {
     out().flush();
     return spec.root().commandLine().<Main>getCommand().ask(question);

@@ -13,8 +13,9 @@ import java.util.function.Function;
 import picocli.CommandLine.Option;
 
 /**
- * Lets a subcommand of {@code ctl} read the archive of a running cluster by itself. The node only
- * says where the archive is, so no restored data reaches its disk.
+ * A picocli mixin that lets a subcommand of {@code ctl} read the archive (the continuous backup) of
+ * a running cluster directly. The node only reports where the archive is. The data is restored on
+ * the machine that runs the command, so no restored data is written to the node's disk.
  */
 final class ClusterArchive {
   @Option(
@@ -25,7 +26,13 @@ final class ClusterArchive {
               + " uses.")
   private Optional<String> location = Optional.empty();
 
-  /** Runs a read, and tells the cluster of the damage that the read finds. */
+  /**
+   * Opens the cluster's archive, passes a planner for that archive to {@code reader}, and returns
+   * the reader's result. Any damage that the reader finds in the archive is reported to the
+   * cluster.
+   *
+   * @throws CommandException if this machine finds no archive at the location
+   */
   <T> T read(CtlCommand ctl, Function<RestorePlanner, T> reader) {
     var address =
         ctl.endpoints().post("/raft/archive/address", Map.of(), ArchiveAddress.class).value();
@@ -52,7 +59,10 @@ final class ClusterArchive {
     }
   }
 
-  /** Restores the group of an entity into a scratch directory, and returns that entity. */
+  /**
+   * Returns an entity as it was at the given time. To read the entity, this method restores the
+   * Raft group that stores it from the archive into a temporary directory.
+   */
   EntityCopy entity(
       CtlCommand ctl,
       ScratchDirectory scratch,

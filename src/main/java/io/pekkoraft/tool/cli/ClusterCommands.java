@@ -14,7 +14,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Prints what concerns all groups of a cluster, from {@code GET /raft/cluster}. */
+/**
+ * Fetches the status of a whole cluster from {@code GET /raft/cluster}, and prints it for {@code
+ * ctl status}, {@code ctl watch} and {@code ctl explain}. This class also has the formatting
+ * methods for sizes and numbers that other commands use.
+ */
 final class ClusterCommands {
   static final String PATH = "/raft/cluster";
   private static final int NOT_FOUND = 404;
@@ -24,8 +28,9 @@ final class ClusterCommands {
   private ClusterCommands() {}
 
   /**
-   * The status of the cluster; empty if the endpoint serves only one group. Prints its warnings in
-   * both cases.
+   * Returns the status of the cluster, or empty if the node reports no cluster status or at most
+   * one Raft group. If the node reports a status, the warnings that concern neither a single peer
+   * nor the archive are printed, regardless of the number of groups.
    */
   static Optional<ClusterStatus> fetchIfSeveralGroups(CtlCommand ctl, Endpoints endpoints) {
     var response = endpoints.get(PATH, ClusterStatus.class);
@@ -34,7 +39,8 @@ final class ClusterCommands {
     }
     var cluster = response.value();
     cluster.problems().stream()
-        // The status has lines of its own for the archive.
+        // Skip the warnings about the archive, because printStatus prints separate lines for the
+        // archive.
         .filter(
             it ->
                 it.peer().isEmpty()
@@ -88,7 +94,12 @@ final class ClusterCommands {
         .ifPresent(lines -> lines.forEach(ctl::println));
   }
 
-  /** Prints the problems of all groups, and returns the exit code. */
+  /**
+   * Prints the problems of all groups for {@code ctl explain}, and returns the exit code. The
+   * command fails if a group makes no progress, data is damaged, replicas differ, the cluster is
+   * split, or the cluster does not write its archive (the continuous backup) because the location
+   * belongs to another cluster or was emptied.
+   */
   static int explain(CtlCommand ctl, ClusterStatus cluster) {
     record Report(String summary, List<Problem> problems, boolean progressing) {}
     var isProgressing = stuckGroups(cluster).isEmpty();
@@ -200,7 +211,7 @@ final class ClusterCommands {
     return String.format(Locale.ROOT, "%.1f", number);
   }
 
-  /** As in {@code 1.5 MiB}. */
+  /** Formats a number of bytes with a binary unit, as in {@code 1.5 MiB}. */
   static String bytes(long count) {
     double value = count;
     var unit = 0;

@@ -7,13 +7,20 @@ import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** The subcommands for one task, which the help lists under one heading. */
+/**
+ * A set of related subcommands, which {@code --help} lists under a common heading.
+ *
+ * @param task the heading, such as "Back up and restore"
+ */
 record CommandGroup(String task, List<Class<?>> commands) {
   CommandGroup(String task, Class<?>... commands) {
     this(task, List.of(commands));
   }
 
-  /** Adds the commands to {@code parent}, whose help then lists them by task. */
+  /**
+   * Adds the commands of all groups to {@code parent} as subcommands, and changes the parent's help
+   * so that it lists them under the headings of their groups.
+   */
   static void addAll(CommandLine parent, List<CommandGroup> groups) {
     groups.forEach(group -> group.commands.forEach(parent::addSubcommand));
     var sections = parent.getHelpSectionMap();

@@ -4,16 +4,22 @@ import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
-/** The consent to a command that destroys data: {@code --yes}, or a typed answer. */
+/**
+ * A picocli mixin that requires confirmation before a command makes a destructive change. The user
+ * confirms either with the option {@code --yes}, or by typing "yes" at a prompt.
+ */
 final class Confirmation {
   @Option(names = "--yes", description = "Makes the change without asking.")
   private boolean yes;
 
   /**
-   * Asks on a terminal, unless the command line has {@code --yes} or {@code --json}.
+   * Returns normally if the user confirms the change. With {@code --yes}, no question is asked.
+   * Without {@code --yes}, the user is asked on the terminal, and the command fails if there is no
+   * terminal or if {@code --json} is given.
    *
-   * @param effect continues the sentence "The command ..."
-   * @throws CommandException without consent
+   * @param effect supplies a description of the change that continues the sentence "The command
+   *     ..."
+   * @throws CommandException if the user does not confirm
    */
   void require(HttpCommand ctl, Supplier<String> effect) {
     if (yes) {

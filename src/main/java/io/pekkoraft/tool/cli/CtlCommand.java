@@ -11,7 +11,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** Sends requests to a running cluster, over the HTTP interface of any of its nodes. */
+/**
+ * The {@code ctl} command, whose subcommands inspect and change a running cluster through the HTTP
+ * interface of any of its nodes. This class lists the subcommands and defines their base classes.
+ * The connection options are inherited from {@link HttpCommand}.
+ */
 @Command(
     name = "ctl",
     description =
@@ -87,12 +91,18 @@ final class CtlCommand extends HttpCommand {
               PeerCommands.SkipEntry.class,
               ReleaseOutvotedCommand.class));
 
-  /** A subcommand of {@code ctl}, which sends requests to a node. */
+  /**
+   * The base class of the subcommands of {@code ctl}. A subcommand sends its requests and prints
+   * its output through the parent command.
+   */
   abstract static class Subcommand implements Callable<Integer> {
     @ParentCommand CtlCommand ctl;
   }
 
-  /** A subcommand that concerns one of the groups that a node serves. */
+  /**
+   * The base class of the subcommands that accept {@code --group} to select one of the Raft groups
+   * that a node serves.
+   */
   abstract static class GroupSubcommand extends Subcommand {
     @Option(
         names = {"-g", "--group"},
@@ -106,12 +116,18 @@ final class CtlCommand extends HttpCommand {
       return ctl.endpoints().get(inGroup("/raft/members"), GroupMembers.class).value();
     }
 
-    /** Adds the selected group to the path of a request. */
+    /**
+     * Appends the group that was selected with {@code --group} to a request path, as a query
+     * parameter. Returns the path unchanged if no group was selected.
+     */
     final String inGroup(String path) {
       return group == null ? path : CtlCommand.inGroup(path, group);
     }
 
-    /** The status of the cluster, if the command concerns several groups. */
+    /**
+     * Returns the status of the cluster if the command applies to several groups. Returns empty if
+     * {@code --group} was given, or if the node does not report several groups.
+     */
     final Optional<ClusterStatus> cluster(Endpoints endpoints) {
       return group == null
           ? ClusterCommands.fetchIfSeveralGroups(ctl, endpoints)

@@ -15,7 +15,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Reads a data directory and reports its content and damage. */
+/**
+ * Reads the data directory of a stopped node, and reports its content and any damage. The commands
+ * {@code journal verify}, {@code journal to-cluster} and {@code recover} use the report.
+ *
+ * <p>The verifier checks the journal (the write-ahead log that all Raft peers of the node share),
+ * the snapshot that each peer would load, the databases of the event store, and the files in the
+ * {@code placement} directory. Other persistent actors may use the same journal, so not every
+ * persistence id belongs to a peer.
+ */
 final class DataVerifier {
   private final ReadOnlyDataDir data;
   private final List<String> damages = new ArrayList<>();
@@ -24,12 +32,13 @@ final class DataVerifier {
   private int otherActorCount;
 
   /**
-   * The data of one peer.
+   * The result of verifying the data of one peer.
    *
-   * @param recovered the state that the peer would recover; empty when its journal is damaged
-   * @param events the number of events in its journal
-   * @param journalBytes the size of these events
-   * @param snapshotBytes the size of all files in its snapshot directory
+   * @param recovered the state that the peer would recover, or empty if its journal is damaged
+   * @param events the number of events in the peer's journal
+   * @param journalBytes the total size of these events
+   * @param snapshotBytes the total size of the files in the peer's snapshot directory
+   * @param damages descriptions of the damage that was found in the peer's data
    */
   record Peer(
       PeerName name,
@@ -38,7 +47,10 @@ final class DataVerifier {
       long journalBytes,
       long snapshotBytes,
       List<String> damages) {
-    /** Whether the peer has recovered after a loss of writes, and is not repaired yet. */
+    /**
+     * Returns true if the peer's journal is readable, but the peer has lost writes and has not been
+     * repaired yet. Such a peer does not vote until a leader has repaired it.
+     */
     boolean isIncomplete() {
       return recovered.filter(summary -> !summary.isComplete()).isPresent();
     }
@@ -47,15 +59,19 @@ final class DataVerifier {
   /**
    * The result of verifying a data directory.
    *
-   * @param damages descriptions of damage that belongs to no peer
-   * @param otherActors the number of persistence ids that belong to no peer
+   * @param damages descriptions of the damage that cannot be attributed to a single peer
+   * @param otherActors the number of persistence ids in the journal that do not belong to a Raft
+   *     peer
    */
   record Report(Path directory, List<Peer> peers, List<String> damages, int otherActors) {
     boolean isIntact() {
       return isReadable() && peers.stream().noneMatch(Peer::isIncomplete);
     }
 
-    /** Whether no file is damaged. Peers may still be incomplete. */
+    /**
+     * Returns true if no damage was found. Unlike {@link #isIntact}, this method accepts peers that
+     * have lost writes and are waiting to be repaired.
+     */
     boolean isReadable() {
       return damages.isEmpty() && peers.stream().allMatch(peer -> peer.damages().isEmpty());
     }
@@ -174,7 +190,10 @@ final class DataVerifier {
   record PeerName(String group, String peer) {
     private static final String PREFIX = "raft|";
 
-    /** Empty when the id does not belong to a peer. Other actors may use the same journal. */
+    /**
+     * Parses a persistence id of the form {@code raft|GROUP/PEER}. Returns empty for any other id,
+     * which belongs to another persistent actor that uses the same journal.
+     */
     static Optional<PeerName> of(String persistenceId) {
       var slash = persistenceId.lastIndexOf('/');
       return persistenceId.startsWith(PREFIX) && slash > PREFIX.length()

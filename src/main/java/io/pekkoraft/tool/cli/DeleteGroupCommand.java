@@ -7,6 +7,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * The {@code ctl delete-group} command, which deletes a machine group with all its data. A machine
+ * group is a Raft group that runs an application's state machine, and that was started with {@code
+ * ClusterRaft}.
+ */
 @Command(
     name = "delete-group",
     description = "Deletes a machine group that the application no longer uses, with all its data.")

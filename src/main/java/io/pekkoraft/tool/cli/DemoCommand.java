@@ -10,7 +10,11 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Runs the demo, and returns when it has started. */
+/**
+ * The {@code demo} command, which runs a demo cluster in this process: either the key-value store
+ * or, with {@code --sharding}, the ticket office. The command returns when the demo has started,
+ * and the demo keeps running until the process is stopped.
+ */
 @Command(
     name = "demo",
     description = {

@@ -23,7 +23,25 @@ import java.util.stream.Stream;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
-/** The options of {@code recover} for the data directory of a stopped node, and their plans. */
+/**
+ * Implements {@code recover --data}, which edits the data directory of a stopped node so that its
+ * groups can continue after data has been lost. It is meant for plain groups, whose peers the
+ * application spawns itself. For the event store, {@link RecoverCommand} asks a running node
+ * instead.
+ *
+ * <p>The operator chooses one of these recoveries, and {@link #plan} prepares it:
+ *
+ * <ul>
+ *   <li>{@code --new-group} makes each peer the only member of a new group, with the data that the
+ *       peer has.
+ *   <li>{@code --salvage-to} does the same for a damaged directory, by writing the usable data to a
+ *       new directory.
+ *   <li>{@code --reuse-indexes} lets incomplete peers vote again. An incomplete peer has lost
+ *       writes, and normally does not vote until a leader has repaired it.
+ *   <li>{@code --actors} accepts the loss of writes for the other persistent actors that use the
+ *       same journal.
+ * </ul>
+ */
 final class DirectoryRecovery {
   private static final String COPY_FIRST = "Copy this directory first.";
   private static final String ADD_NODES =
@@ -41,7 +59,7 @@ final class DirectoryRecovery {
 
   @ArgGroup private Choice choice = new Choice();
 
-  /** At most one of these options is allowed. */
+  /** The options that select the kind of recovery. They are mutually exclusive. */
   static final class Choice {
     @ArgGroup(exclusive = false)
     private VoteAgain voteAgain;
@@ -69,7 +87,12 @@ final class DirectoryRecovery {
     private Path salvageTo;
   }
 
-  /** The tool can't see what an application does with log indexes, so the operator must say it. */
+  /**
+   * The options that let peers vote again although they have lost the end of their log. The indexes
+   * of the lost entries are then used again. The tool cannot determine whether the application
+   * relies on unique log indexes, so the operator must accept this explicitly with {@code
+   * --reuse-indexes}.
+   */
   static final class VoteAgain {
     @Option(
         names = "--reuse-indexes",
@@ -92,10 +115,12 @@ final class DirectoryRecovery {
   }
 
   /**
-   * Changes nothing. The change of the result must run after {@code data} is closed.
+   * Prepares the recovery that the options select, without changing any file. The caller must close
+   * {@code data} before it runs the change of the returned recovery, because {@code data} holds the
+   * lock of the directory.
    *
-   * @param output prints the damage that prevents a recovery
-   * @throws CommandException if the directory does not allow the chosen recovery
+   * @param output the command through which any damage that prevents a recovery is printed
+   * @throws CommandException if the selected recovery is not possible for this directory
    */
   QuorumRecoveryOption plan(ReadOnlyDataDir data, Report report, CliCommand output) {
     if (choice.newGroup || choice.salvageTo != null) {
@@ -213,8 +238,10 @@ final class DirectoryRecovery {
             planOf(peers.stream().map(it -> row(it.name(), it.log().last(), false)))),
         notes,
         () -> {
-          requireNew(target); // The operator may have taken long to confirm.
-          // The slow copies come first, so that a failure in them leaves no group that can start.
+          // Check again, because the operator may have taken a long time to confirm.
+          requireNew(target);
+          // Copy the snapshots, which is slow, before writing the logs. If a copy fails, the new
+          // directory then contains no group that could start.
           peers.forEach(peer -> peer.copySnapshotTo(target));
           edit(target, node -> peers.forEach(peer -> peer.writeLogTo(node)));
         },
@@ -247,7 +274,11 @@ final class DirectoryRecovery {
         name.group(), name.peer(), Optional.of(last), Optional.empty(), hasLostData);
   }
 
-  /** It needs no id, because the lock of the directory keeps it from becoming outdated. */
+  /**
+   * Creates a plan with the given rows and an empty id. The id only serves to detect an outdated
+   * plan, and the lock of the data directory keeps this plan up to date while the operator reviews
+   * it.
+   */
   private static RecoveryPlan planOf(Stream<RecoveryPlan.Group> rows) {
     return new RecoveryPlan("", List.of(), rows.toList());
   }

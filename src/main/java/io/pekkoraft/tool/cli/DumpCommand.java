@@ -29,6 +29,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * The {@code journal dump} command, which prints the terms, votes and log entries that each Raft
+ * peer has written to the journal of a stopped node.
+ */
 @Command(
     name = "dump",
     description = {
@@ -151,7 +155,10 @@ final class DumpCommand extends CliCommand implements Callable<Integer> {
       print("Entry", text, new Entry(index, entry.term(), entry.kind(), bytes, content));
     }
 
-    /** Prints one line: {@code type} and {@code details} with --json, otherwise {@code text}. */
+    /**
+     * Prints one line. With {@code --json}, the line is a JSON object with {@code type} and {@code
+     * details}. Otherwise it consists of the peer's name and {@code text}.
+     */
     private void print(String type, String text, Object details) {
       if (json) {
         var line = new Line(name.group(), name.peer(), type, details);

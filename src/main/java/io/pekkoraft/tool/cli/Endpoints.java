@@ -25,8 +25,13 @@ import java.util.Optional;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Sends requests to the nodes of a group, trying the nodes in order until one serves the request. A
- * change that a node may have executed is not sent to the next node.
+ * The HTTP client of the command-line tool. It sends each request to the configured nodes in order,
+ * until one node serves the request. For example, if the first node is down or responds with 503,
+ * the request is sent to the second node.
+ *
+ * <p>A request that may already have taken effect is not sent to the next node, because the change
+ * could then be executed twice. In that case the command fails with {@link ExitCode#UNKNOWN}.
+ * Except in {@link #download}, every POST request is treated as a change.
  */
 final class Endpoints {
 
@@ -45,7 +50,10 @@ final class Endpoints {
   }
 
   /**
-   * @param result empty unless the response is a success with JSON of the expected type
+   * An HTTP response together with its parsed body.
+   *
+   * @param result the parsed body, or empty unless the response has a 2xx status and contains JSON
+   *     of the expected type
    */
   record Response<T>(HttpResponse<byte[]> http, Optional<T> result) {
     static <T> Response<T> of(HttpResponse<byte[]> http, Class<T> type) {
@@ -57,20 +65,30 @@ final class Endpoints {
       return http.statusCode();
     }
 
-    /** The message of a node's error, in one line. */
+    /**
+     * Returns the error message as a single line if the response is an error response from a node,
+     * or empty otherwise.
+     */
     Optional<String> problem() {
       return parse(http, ProblemDetails.class)
           .filter(problem -> status() >= 400 && problem.status() == status())
           .map(problem -> PrintableText.line(problem.detail()));
     }
 
-    /** False for the response of another server, or of a proxy. */
+    /**
+     * Returns true if the response contains either the expected result or an error in the format
+     * that nodes use. Any other response is assumed to come from a proxy or from an unrelated
+     * server.
+     */
     boolean isFromNode() {
       return result.isPresent() || problem().isPresent();
     }
 
     /**
-     * @throws CommandException with the node's message and the matching exit code
+     * Returns the result of a successful request.
+     *
+     * @throws CommandException if the node responded with an error. The exception has the node's
+     *     message, and the exit code that corresponds to the HTTP status
      */
     T value() {
       return result.orElseThrow(this::failure);
@@ -105,14 +123,19 @@ final class Endpoints {
     return ask(new Request(true, path, AdminJson.write(body)), result);
   }
 
-  /** Like {@link #post}, for a body that is not JSON. */
+  /**
+   * Sends a POST request like {@link #post}, but with a body that is already serialized and need
+   * not be JSON.
+   */
   <T> Response<T> postBytes(String path, byte[] body, Class<T> result) {
     return ask(new Request(true, path, body), result);
   }
 
   private record Request(boolean isPost, String path, byte[] body) {}
 
-  /** The failure of a request to one endpoint. */
+  /**
+   * Signals that one endpoint returned no response, or a response that does not come from a node.
+   */
   private static final class NoResponseException extends Exception {
     private final boolean mayHaveTakenEffect;
 
@@ -123,12 +146,11 @@ final class Endpoints {
   }
 
   /**
-   * Sends a request to one endpoint after the other, until a node responds with a status other than
-   * 503.
+   * Sends a request to each endpoint in turn, until a node responds with a status other than 503.
    *
-   * @return the response; 503 if every node that responded returned 503
-   * @throws CommandException when no node responds, or when the request may have taken effect
-   *     without a response
+   * @return that response, or a 503 response if every node that responded returned 503
+   * @throws CommandException if no node responds, or if the request may have taken effect although
+   *     no response from a node arrived
    */
   private <T> Response<T> ask(Request request, Class<T> result) {
     var failures = new ArrayList<String>();
@@ -140,7 +162,7 @@ final class Endpoints {
         if (response.status() != UNAVAILABLE) {
           return response;
         }
-        unavailable = Optional.of(response); // Another node may know a leader.
+        unavailable = Optional.of(response); // Try the next node, which may know a leader.
       } catch (NoResponseException e) {
         failures.add(e.getMessage());
         mayHaveTakenEffect |= e.mayHaveTakenEffect;
@@ -177,10 +199,13 @@ final class Endpoints {
   }
 
   /**
-   * Sends a POST that changes nothing to one endpoint after the other, until a node responds.
+   * Starts a download by sending a POST request to each endpoint in turn, until a node responds.
+   * The request must not change anything, because it is sent to the next endpoint even if the
+   * previous endpoint may have received it.
    *
-   * @return the content, whose reads fail after the timeout if nothing arrives
-   * @throws CommandException when no node responds, or a node refuses the request
+   * @return the body of the response. A read from this stream fails if no data arrives within the
+   *     timeout
+   * @throws CommandException if no node responds, or if a node rejects the request
    */
   InputStream download(String path, String mediaType) {
     var request = new Request(true, path, new byte[0]);
@@ -258,7 +283,8 @@ final class Endpoints {
         return "unknown host";
       }
       if (cause instanceof SocketException && !(cause instanceof ConnectException)) {
-        return "the connection failed (" + cause.getMessage() + ")"; // For example no route.
+        // For example, there is no route to the host.
+        return "the connection failed (" + cause.getMessage() + ")";
       }
     }
     return failure instanceof ConnectException

@@ -28,7 +28,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Lists and reads stored entities. */
+/**
+ * The subcommands of {@code ctl} that list the entities in the event store and print their events,
+ * snapshots and durable states. This class also contains the base classes for other commands that
+ * work on entities.
+ *
+ * <p>A namespace separates the persistence ids and tags of one tenant from those of other tenants.
+ * The commands use the default namespace unless {@code --namespace} is given.
+ */
 final class EntityCommands {
   private EntityCommands() {}
 
@@ -36,7 +43,14 @@ final class EntityCommands {
     return ctl.endpoints().post("/raft/entities/" + action, request, result).value();
   }
 
-  /** Fetches each page when the stream needs it, with the cursor of the page before. */
+  /**
+   * Returns a stream of the pages of a paginated request. The first page is fetched immediately,
+   * and each further page is fetched when the stream needs it.
+   *
+   * @param fetch fetches the page at a cursor, or the first page if the cursor is empty
+   * @param next returns the cursor of the page that follows a given page, or empty for the last
+   *     page
+   */
   static <P, C> Stream<P> pages(Function<Optional<C>, P> fetch, Function<P, Optional<C>> next) {
     return Stream.iterate(
         fetch.apply(Optional.empty()),
@@ -44,7 +58,11 @@ final class EntityCommands {
         page -> next.apply(page).isPresent() ? fetch.apply(next.apply(page)) : null);
   }
 
-  /** The simple name of the class, and the value. */
+  /**
+   * Formats a payload for display. A JSON payload is shown as the simple class name followed by the
+   * JSON, and a text payload as its text. For any other payload, the result contains the manifest,
+   * the size, and the reason why the payload cannot be shown.
+   */
   static String text(ShownPayload payload) {
     var size = ClusterCommands.bytes(payload.size());
     return payload
@@ -81,7 +99,10 @@ final class EntityCommands {
     }
   }
 
-  /** A subcommand that concerns the entities of one namespace. */
+  /**
+   * The base class of the subcommands that work on the entities of one namespace, which {@code
+   * --namespace} selects.
+   */
   abstract static class InNamespace extends CtlCommand.Subcommand {
     static final String ID_HELP =
         "Persistence id, such as 'Cart|17'. If it begins with a hyphen, put it last, after --.";
@@ -94,7 +115,9 @@ final class EntityCommands {
 
     private long printed;
 
-    /** The persistence id as the store has it, with the namespace. */
+    /**
+     * Returns the persistence id as it is stored, that is, qualified with the selected namespace.
+     */
     final String qualified(String id) {
       return Namespace.named(namespace.orElse("")).qualify(id);
     }
@@ -113,7 +136,10 @@ final class EntityCommands {
       printed++;
     }
 
-    /** Prints an item on one line, and on a terminal a heading before the first. */
+    /**
+     * Prints an event, snapshot or durable state on one line. If text is printed to a terminal,
+     * column headings precede the first item.
+     */
     final void printItem(Item item, boolean withId) {
       if (printed == 0 && StandardOutput.isTerminal() && !ctl.isJson()) {
         ctl.println(columns("NUMBER", "TIME", withId ? "ID AND VALUE" : "VALUE"));
@@ -128,7 +154,13 @@ final class EntityCommands {
       return String.format(Locale.ROOT, "%-6s  %-24s  %s", number, time, value);
     }
 
-    /** Ends the command. An empty output gets an explanation on standard error. */
+    /**
+     * Prints an explanation on standard error if the command has printed no result.
+     *
+     * @param missing what the namespace does not contain, such as "entities"
+     * @param advice the commands that the user could try instead
+     * @return {@link ExitCode#OK}, because an empty result is not a failure
+     */
     final int explainIfEmpty(String missing, String advice) {
       if (printed == 0) {
         var place = namespace.map("Namespace "::concat).orElse("The default namespace");
@@ -138,12 +170,18 @@ final class EntityCommands {
     }
   }
 
-  /** A subcommand that concerns one persistence id. */
+  /**
+   * The base class of the subcommands that work on a single entity, whose persistence id is the
+   * first argument.
+   */
   abstract static class OfEntity extends InNamespace {
     @Parameters(index = "0", paramLabel = "ID", description = ID_HELP)
     String id;
 
-    /** The entity, for messages. */
+    /**
+     * Returns the name of the entity for messages: the persistence id, and the namespace if one was
+     * given.
+     */
     final String name() {
       return id + namespace.map(" in namespace "::concat).orElse("");
     }
@@ -160,7 +198,10 @@ final class EntityCommands {
     }
   }
 
-  /** The option that ends a listing early. */
+  /**
+   * A picocli mixin for the option {@code --limit}, which limits the number of lines that a listing
+   * prints.
+   */
   static final class Limit {
     @Option(names = "--limit", paramLabel = "LINES", description = "Prints at most so many lines.")
     private long lines = Long.MAX_VALUE;
@@ -272,7 +313,10 @@ final class EntityCommands {
     @Mixin private ScratchDirectory scratch;
     @Mixin private ProgressBar progress;
 
-    /** How far a search has come. */
+    /**
+     * The offset after which a search by tag or time continues, or empty at the start of the
+     * search.
+     */
     private Optional<String> afterOffset = Optional.empty();
 
     private long linesLeft;
@@ -334,7 +378,8 @@ final class EntityCommands {
     }
 
     private FoundPage find(Optional<String> next) {
-      ctl.out().flush(); // Many empty pages may follow.
+      // Flush the events found so far, because the search may next read many pages without a match.
+      ctl.out().flush();
       afterOffset = next.or(() -> afterOffset);
       var request = new FindRequest(namespace, tag, since, until, afterOffset, limit.pageSize());
       return post(ctl, "find", request, FoundPage.class);

@@ -24,6 +24,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * The {@code ctl erase} command, which starts an erasure and waits for it. A deletion only hides
+ * data from readers, whereas an erasure removes the deleted payloads from the files of all nodes.
+ * If an entity is given, the command deletes that entity first.
+ */
 @Command(
     name = "erase",
     description = {
@@ -73,12 +78,20 @@ final class EraseCommand extends EntityCommands.InNamespace {
     return force ? erases + ", even if projections miss it" : erases;
   }
 
-  /** An entity that is deleted already passes, so that the command can be repeated. */
+  /**
+   * Deletes the entity before the erasure starts. An entity that has already been deleted is not an
+   * error, so that the command can be repeated.
+   *
+   * @throws CommandException if the store has no record of the entity, or if the entity was written
+   *     between the preview and the deletion
+   */
   private void delete(String entity) {
     var cleanup = CleanupScope.ofId(CleanupScope.Data.ENTITIES, entity);
     var planned = preview(cleanup).with(Status.PLANNED);
     if (planned.isEmpty()) {
-      // Only a reset would delete what an earlier deletion has left.
+      // There is nothing to delete, so the entity is either already deleted or unknown. A deleted
+      // entity still has its sequence numbers, so a preview that also resets those numbers
+      // distinguishes the two cases.
       if (preview(cleanup.with(RepairOption.RESET_NUMBERS)).changes().isEmpty()) {
         throw new CommandException(
             ExitCode.FAILED, entity + " is not stored. Check the id and the namespace.");

@@ -16,17 +16,36 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
-/** Checks the event store of a data directory, and compares it with the journal. */
+/**
+ * Checks the event store's databases in the data directory of a stopped node, on behalf of {@link
+ * DataVerifier}. It first verifies the files of all replicas, and then compares each replica with
+ * the Raft journal and snapshot of its peer.
+ *
+ * <p>A replica applies numbered batches of writes from its Raft log. The comparison detects, for
+ * example, a database that ends at batch 90 although the peer's snapshot (a checkpoint of the
+ * database) includes batch 100.
+ */
 final class EventStoreVerifier {
   private static final long MEMORY_BYTES = 16 << 20;
 
-  /** Empty if the store is damaged. */
+  /**
+   * The replicas that were found in the event store, by peer name. The optional is empty if the
+   * event store is damaged.
+   */
   private Optional<Map<String, StoredReplica>> replicas = Optional.of(Map.of());
 
-  /** In a cluster, a crash or a copy leaves batches in the store that only other logs have. */
+  /**
+   * True if the directory belongs to an event store that runs in one JVM, without a cluster. Only
+   * then is it an error if the database is ahead of the local Raft log. In a cluster, a crash or a
+   * replica copy from another node can leave batches in the database that only the logs of other
+   * nodes contain.
+   */
   private boolean isOnlyReplica;
 
-  /** Reads all files of the store, if there is one, and returns their damage. */
+  /**
+   * Verifies all files of the event store. Returns a description of the damage, or empty if the
+   * files are intact or the directory has no event store.
+   */
   Optional<String> read(Path dataDirectory) {
     isOnlyReplica = FormatMarker.isOfOneJvm(dataDirectory);
     var directory = dataDirectory.resolve(StorageEngine.DIRECTORY);
@@ -42,7 +61,11 @@ final class EventStoreVerifier {
     }
   }
 
-  /** The damage of a peer whose journal and snapshot are intact: its data does not match them. */
+  /**
+   * Compares a peer's database with the peer's journal and snapshot, which must be intact. Returns
+   * a description of the mismatch, or empty if they match. The result is also empty if {@link
+   * #read} has already found the event store to be damaged.
+   */
   Optional<String> compare(String peer, JournalVerifier.Summary journal, Path snapshots)
       throws IOException {
     if (replicas.isEmpty()) {

@@ -1,17 +1,20 @@
 package io.pekkoraft.tool.cli;
 
-/** The exit codes of the process. Scripts depend on them, and {@code --help} lists them. */
+/**
+ * The exit codes of the command-line tool. Scripts depend on these values, and {@code --help} lists
+ * them.
+ */
 final class ExitCode {
-  /** Success. */
+  /** The command succeeded. */
   static final int OK = 0;
 
-  /** The request was refused or failed. */
+  /** The request was rejected or failed. */
   static final int FAILED = 1;
 
   /** The command line is invalid. */
   static final int USAGE = 2;
 
-  /** No node answered, or no leader was available for a read. The request had no effect. */
+  /** No node responded, and the request had no effect. */
   static final int NOT_REACHABLE = 3;
 
   /** It is unknown whether the request took effect. */
@@ -20,10 +23,10 @@ final class ExitCode {
   /** A data directory or a backup is damaged. */
   static final int DAMAGED = 5;
 
-  /** The cluster has downed the node, which has to be restarted. */
+  /** The cluster has downed the node, so the node must be restarted. */
   static final int DOWNED = 6;
 
-  /** The output could not be written; the request may have taken effect. */
+  /** The output could not be written. The request may still have taken effect. */
   static final int NO_OUTPUT = 7;
 
   private ExitCode() {}

@@ -38,8 +38,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Receives a backup of the event store into a scratch directory, opens its files there, and writes
- * their content as lines. The nodes only send files, as for any backup.
+ * The {@code ctl export} command, which writes the content of the event store as JSON Lines. The
+ * command downloads a backup of the event store into a temporary directory, opens the databases
+ * there, and writes their content. The nodes only send files, as they do for any backup.
  */
 @Command(
     name = "export",
@@ -50,7 +51,11 @@ import picocli.CommandLine.Parameters;
       "Machine groups are no part of the event store: only `ctl backup` has them."
     })
 final class ExportCommand extends CtlCommand.Subcommand {
-  /** Longer than the node waits for its groups and its cut, so that its error arrives first. */
+  /**
+   * The request timeout. It is longer than the time that the node waits for its groups and for a
+   * consistent cut (the state of all groups at one instant), so that the node's more specific error
+   * arrives first.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static final ObjectMapper JSON =
@@ -113,20 +118,25 @@ final class ExportCommand extends CtlCommand.Subcommand {
     try {
       copyTo(ctl.out());
     } catch (RuntimeException | OutOfMemoryError e) {
-      // A pipe hides the exit code. This line is no JSON, so the next program fails as well.
+      // Append a line that is not JSON, so that the next program in a pipeline fails as well. A
+      // pipeline hides this command's exit code, and the export could otherwise appear complete.
       ctl.println("The export has failed, and is incomplete.");
       ctl.out().flush();
       throw e;
     }
   }
 
-  /** Only the owner can read a temporary file, and so the export. */
+  /**
+   * Writes the export to a temporary file, and renames that file to {@code target} when it is
+   * complete. A temporary file is readable only by its owner, and the export keeps these
+   * permissions.
+   */
   private void save(Path target) throws IOException {
     if (Files.exists(target)) {
       throw new CommandException(ExitCode.FAILED, "[" + target + "] exists. Name a new file.");
     }
     var unfinished = Files.createTempFile(target.getParent(), ".export-", ".unfinished");
-    unfinished.toFile().deleteOnExit(); // For Ctrl-C.
+    unfinished.toFile().deleteOnExit(); // Delete the file after Ctrl-C as well.
     try {
       try (var out = Files.newBufferedWriter(unfinished);
           var channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
@@ -173,7 +183,8 @@ final class ExportCommand extends CtlCommand.Subcommand {
     var backup = receive(space, listener);
     var info = backup.info();
     progress.end();
-    // A bar would be mixed with the lines on a terminal.
+    // Show the progress only when writing to a file. On a terminal, the progress bar would be mixed
+    // with the exported lines.
     DoubleConsumer written =
         share -> file.ifPresent(it -> listener.accept(new BackupProgressValue(0, share)));
     try (var staged = space.groups(0, info.eventGroups() - 1)) {
@@ -208,7 +219,10 @@ final class ExportCommand extends CtlCommand.Subcommand {
     }
   }
 
-  /** Adds the readable form to a payload. The bytes go last, since people don't read them. */
+  /**
+   * Serializes a payload, and adds a readable JSON form if the payload can be decoded. The base64
+   * bytes are written last, so that a person sees the readable fields first.
+   */
   private static final class ReadableValue extends JsonSerializer<ExportLine.Value> {
     @Override
     public void serialize(ExportLine.Value value, JsonGenerator out, SerializerProvider serializers)

@@ -14,7 +14,10 @@ import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Copies the tables of pekko-persistence-cassandra into the replicated journal. */
+/**
+ * The {@code migrate from-cassandra} command, which copies the tables of
+ * pekko-persistence-cassandra into the replicated journal.
+ */
 @Command(
     name = "from-cassandra",
     description = {

@@ -11,7 +11,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Imports a file in the format of {@code ctl export}. */
+/**
+ * The {@code migrate from-export} command, which copies a JSON Lines file in the format of {@code
+ * ctl export} into the replicated journal.
+ */
 @Command(
     name = "from-export",
     description =

@@ -10,7 +10,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Copies the tables of pekko-persistence-jdbc into the replicated journal. */
+/**
+ * The {@code migrate from-jdbc} command, which copies the tables of pekko-persistence-jdbc into the
+ * replicated journal.
+ */
 @Command(
     name = "from-jdbc",
     description =

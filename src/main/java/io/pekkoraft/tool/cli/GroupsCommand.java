@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
-/** Lists the groups. */
+/**
+ * The {@code ctl groups} command, which lists all Raft groups of the cluster with their state,
+ * leader, nodes and problems.
+ */
 @Command(name = "groups", description = "Lists all groups with their states and nodes.")
 final class GroupsCommand extends CtlCommand.Subcommand {
 

@@ -18,7 +18,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 
-/** A command that sends requests to the HTTP interface of running nodes. */
+/**
+ * The base class of the commands that send requests to the HTTP interface of running nodes. It
+ * defines the options for the endpoints, the timeout, the admin token, TLS and JSON output, and
+ * creates the {@link Endpoints} client from them.
+ */
 abstract class HttpCommand extends CliCommand {
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration MAX_CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -79,20 +83,23 @@ abstract class HttpCommand extends CliCommand {
   @Option(names = "--json", scope = ScopeType.INHERIT, description = "Prints JSON.")
   private boolean json;
 
-  /** Commands that send many requests reuse their connections. */
+  /**
+   * The HTTP clients, by their default timeout. They are cached so that a command that sends many
+   * requests reuses its connections.
+   */
   private final Map<Duration, Endpoints> endpointsByTimeout = new HashMap<>();
 
   boolean isJson() {
     return json;
   }
 
-  /** Prints JSON on one line. */
+  /** Prints an item as JSON on a single line. */
   void printJson(Object item) {
     out().println(AdminJson.tree(item));
   }
 
   /**
-   * Prints a result, as JSON if the command line has {@code --json}.
+   * Prints a result as JSON if {@code --json} was given, and as text otherwise.
    *
    * @param printText prints the result as text
    * @return {@link ExitCode#OK}, which the subcommand can return as its exit code
@@ -111,7 +118,9 @@ abstract class HttpCommand extends CliCommand {
   }
 
   /**
-   * @param defaultTimeout used if {@code --timeout} is not given
+   * Returns the client that sends requests to the configured nodes.
+   *
+   * @param defaultTimeout the time to wait for each node if {@code --timeout} was not given
    */
   Endpoints endpoints(Duration defaultTimeout) {
     return endpointsByTimeout.computeIfAbsent(defaultTimeout, this::newEndpoints);
@@ -119,8 +128,8 @@ abstract class HttpCommand extends CliCommand {
 
   private Endpoints newEndpoints(Duration defaultTimeout) {
     var requestTimeout = timeoutSeconds == null ? defaultTimeout : validTimeout(timeoutSeconds);
-    // By default, the JDK offers an upgrade to HTTP/2, with which some servers fail a request that
-    // has a body.
+    // Use HTTP/1.1. By default the JDK offers an upgrade to HTTP/2, which causes some servers to
+    // fail a request that has a body.
     var client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -153,7 +162,10 @@ abstract class HttpCommand extends CliCommand {
     return Duration.ofSeconds(seconds);
   }
 
-  /** The URIs of the endpoints. An empty {@code PEKKO_RAFT_ENDPOINTS} counts as unset. */
+  /**
+   * Returns the URIs of the endpoints. Blank entries are ignored, so an empty {@code
+   * PEKKO_RAFT_ENDPOINTS} selects the default endpoint.
+   */
   private List<URI> uris() {
     var uris = endpoints.stream().filter(text -> !text.isBlank()).map(this::parseEndpoint).toList();
     return uris.isEmpty() ? List.of(URI.create(DEFAULT_ENDPOINT)) : uris;
@@ -169,7 +181,7 @@ abstract class HttpCommand extends CliCommand {
         return uri;
       }
     } catch (IllegalArgumentException e) {
-      // Reported below.
+      // Fall through to the usage error below.
     }
     throw usageError(
         "\""

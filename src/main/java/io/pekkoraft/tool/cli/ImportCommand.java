@@ -26,8 +26,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import picocli.CommandLine.Option;
 
 /**
- * A subcommand of {@code migrate} that copies a {@link MigrationSource} into the replicated
- * journal.
+ * The base class of the {@code migrate from-*} commands, which copy a {@link MigrationSource} into
+ * the replicated journal. A subclass opens the source. This class starts a node, checks that the
+ * source can be copied, runs the copy, and reports the differences.
  */
 abstract class ImportCommand extends MigrateCommand.Copy {
   @Option(
@@ -51,14 +52,20 @@ abstract class ImportCommand extends MigrateCommand.Copy {
       description = "Writes all obstacles and differences to this new file, one in each line.")
   private Path reportFile;
 
-  /** Checks the options, and connects. The node has not started yet. */
+  /**
+   * Validates the options and connects to the source. This method is called before the node is
+   * started.
+   */
   abstract MigrationSource open();
 
   RaftStorage target(ActorSystem<?> system) {
     return RaftStorage.ofAllNamespaces(system);
   }
 
-  /** Returns the result to print. */
+  /**
+   * Copies the source into the journal, or only checks the source in a dry run. Returns the text to
+   * print as the result.
+   */
   String copy(MigrationSource source, RaftStorage journal) {
     return run(source, journal, /* isFinal= */ true);
   }
@@ -104,7 +111,12 @@ abstract class ImportCommand extends MigrateCommand.Copy {
     }
   }
 
-  /** For the journal of one tenant, which the old application may still write. */
+  /**
+   * The base class of the imports from a database to which the old application may still be
+   * writing. With {@code --live} or {@code --ask}, most data is copied while that application runs,
+   * and a final copy transfers the rest after the application has stopped. The data is copied into
+   * a single namespace (one tenant) of the replicated journal.
+   */
   abstract static class Live extends ImportCommand {
     private static final String RUN_AGAIN =
         "To finish, stop the application, and run the command without --live.";

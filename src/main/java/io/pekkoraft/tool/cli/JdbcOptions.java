@@ -14,9 +14,16 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 
-/** The options that name the tables of pekko-persistence-jdbc. */
+/**
+ * A picocli mixin with the options that specify the database and the tables of
+ * pekko-persistence-jdbc, for {@code migrate from-jdbc} and {@code migrate to-jdbc}.
+ */
 final class JdbcOptions {
-  /** An error would print it as a part of the port, the database or the user. */
+  /**
+   * Matches a JDBC URL in which the password is not a separate query parameter, as in {@code
+   * user:password@host}. Such a URL is rejected, because the driver would treat the password as
+   * part of the port, the database name or the user name, and could print it in an error message.
+   */
   private static final Pattern MISPLACED_PASSWORD =
       Pattern.compile("^[^?]*(@|password=)|\\?.*[;,? ]password=");
 
@@ -41,7 +48,9 @@ final class JdbcOptions {
   private File driver;
 
   JdbcDatabase database() {
-    if (url == null) { // As the option's default value, each $$ in a password would become $.
+    // Read the variable here rather than as the option's default value, in which picocli would
+    // replace each $$ in a password with $.
+    if (url == null) {
       url = System.getenv("PEKKO_RAFT_JDBC_URL");
     }
     if (url == null

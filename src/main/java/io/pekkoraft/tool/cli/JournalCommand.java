@@ -7,6 +7,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * The {@code journal} command, whose subcommands verify, dump and convert the data directory of a
+ * stopped node.
+ */
 @Command(
     name = "journal",
     description = "Inspects or converts a data directory. The node must not be running.",
@@ -14,7 +18,10 @@ import picocli.CommandLine.Parameters;
 final class JournalCommand {
   private JournalCommand() {}
 
-  /** A subcommand that reads a whole data directory. */
+  /**
+   * The base class of the subcommands of {@code journal} that verify the whole data directory of a
+   * stopped node.
+   */
   abstract static class DirectoryCommand extends CliCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "DIR", description = "pekko-raft.data-dir of the node.")
     Path directory;

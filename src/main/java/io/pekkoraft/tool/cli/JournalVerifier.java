@@ -16,8 +16,9 @@ import io.pekkoraft.internal.store.replica.ReplicaSerializer;
 import java.util.Optional;
 
 /**
- * Checks the events of a journal with the same rules as a peer's recovery. The payloads of the
- * entries are neither checked nor kept in memory.
+ * Replays the journal events of one peer without starting the peer, and checks them with the same
+ * rules as the peer's own recovery. {@link DataVerifier} uses one instance for each peer. The
+ * payloads of the log entries are neither validated nor kept in memory.
  */
 final class JournalVerifier {
   private final RecoveredState state = new RecoveredState();
@@ -26,11 +27,12 @@ final class JournalVerifier {
   /**
    * A summary of the state that a peer would recover from the journal.
    *
-   * @param snapshot the snapshot that the peer would load; empty if the log was never compacted
+   * @param snapshot the snapshot that the peer would load, or empty if the log was never compacted
    * @param base the position before the first entry of the log
-   * @param last the last position in the log
-   * @param isComplete false if the peer has lost writes and is not repaired yet
-   * @param lastBatch the highest number of a batch for the event store in any entry, or 0
+   * @param last the position of the last entry, or {@code base} if the log has no entries
+   * @param isComplete false if the peer has lost writes and has not been repaired yet
+   * @param lastBatch the highest number of any batch of event store writes that was appended to the
+   *     log, or 0 if the journal contains no such batch
    */
   record Summary(
       Optional<PeerIdentity> identity,
@@ -43,10 +45,10 @@ final class JournalVerifier {
       long lastBatch) {}
 
   /**
-   * Applies the next event.
+   * Applies the next event of the peer's journal.
    *
-   * @throws IllegalStateException if the event contradicts the previous ones. This object must not
-   *     be used after that
+   * @throws IllegalStateException if the event contradicts the previous events. The verifier must
+   *     not be used after this exception
    */
   void apply(PeerEvent event) {
     if (event instanceof EntriesAppended appended) {
@@ -69,12 +71,13 @@ final class JournalVerifier {
   }
 
   /**
-   * Checks the log as a whole, and returns the summary. Must be called only once, after the last
-   * event.
+   * Checks the log as a whole, and returns the summary. This method must be called only once, after
+   * the last event has been applied.
    *
-   * @param journalLoss see {@link PeerPersistence#factory}
-   * @throws IllegalStateException if the beginning of the log is missing, the terms of its entries
-   *     decrease (§5.3), or an entry has a later term than the peer
+   * @param journalLoss identifies the last loss of writes that the journal has detected, or 0 if it
+   *     has detected no loss (see {@link PeerPersistence#factory})
+   * @throws IllegalStateException if the beginning of the log is missing, if the terms of the
+   *     entries decrease (§5.3), or if an entry has a later term than the peer's current term
    */
   Summary summary(long journalLoss) {
     var recovered = state.toRecovered(journalLoss);

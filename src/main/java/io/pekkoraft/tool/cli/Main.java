@@ -24,7 +24,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.ScopeType;
 
-/** The command line. Without a subcommand it runs the demo. */
+/**
+ * The entry point of the {@code pekko-raft} command-line tool. It parses the arguments, runs the
+ * selected subcommand, and converts a failure into a message and an {@link ExitCode}. Without a
+ * subcommand, it runs the demo.
+ */
 @Command(
     name = "pekko-raft",
     versionProvider = Main.Version.class,
@@ -67,12 +71,18 @@ public final class Main implements Runnable {
   public static void main(String[] args) {
     var exitCode =
         execute(commandLine().setOut(StandardOutput.ofProcess()), args, Arguments::restore);
-    if (exitCode != ExitCode.OK) { // After a success, a started server must keep running.
+    // Exit only after a failure, because a server that the command has started must keep running.
+    if (exitCode != ExitCode.OK) {
       System.exit(exitCode);
     }
   }
 
-  /** Runs a command with other output streams and another terminal, for tests. */
+  /**
+   * Runs a command with the given output streams, and returns its exit code. This method is for
+   * tests.
+   *
+   * @param terminal replaces the user: it receives each question and returns the answer
+   */
   static int run(
       OutputStream out, PrintWriter err, UnaryOperator<String> terminal, String... args) {
     var commandLine = commandLine().setOut(StandardOutput.to(out)).setErr(err);
@@ -80,7 +90,10 @@ public final class Main implements Runnable {
     return execute(commandLine, args, given -> given);
   }
 
-  /** The line that the user types after a question; empty without a terminal. */
+  /**
+   * Asks a question on the terminal, and returns the line that the user types. Returns an empty
+   * string if there is no terminal.
+   */
   String ask(String question) {
     return terminal.apply(question);
   }
@@ -111,7 +124,8 @@ public final class Main implements Runnable {
     return main.setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(PeerId.class, Main::peerId)
         .setUsageHelpAutoWidth(true)
-        .setExpandAtFiles(false) // A value may begin with @.
+        // Do not treat @name as an argument file, because a value may begin with @.
+        .setExpandAtFiles(false)
         .setExecutionStrategy(Main::runParsed)
         .setExecutionExceptionHandler(Main::printFailure);
   }
@@ -124,7 +138,10 @@ public final class Main implements Runnable {
     }
   }
 
-  /** Runs the command or prints the help. Either can throw a {@link CommandException}. */
+  /**
+   * Runs the command or prints the help, and returns the exit code. A {@link CommandException} is
+   * handled here, because printing the help can throw it too if the output cannot be written.
+   */
   private static int runParsed(CommandLine.ParseResult parsed) {
     try {
       return new CommandLine.RunLast().execute(parsed);
@@ -153,7 +170,10 @@ public final class Main implements Runnable {
     new DemoCommand().run();
   }
 
-  /** The versions of this program and of Java, and the name of the operating system. */
+  /**
+   * Provides the output of {@code --version}: the versions of this program and of Java, and the
+   * name and architecture of the operating system.
+   */
   static final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() {
@@ -168,8 +188,10 @@ public final class Main implements Runnable {
   }
 
   /**
-   * Restores the process's arguments as they were typed. The JVM replaces each character that the
-   * locale cannot decode with {@code U+FFFD}.
+   * Recovers command-line arguments that the JVM could not decode. The JVM replaces each character
+   * that is invalid in the current locale with {@code U+FFFD}, so a non-ASCII persistence id, for
+   * example, could be corrupted. This class reads the original bytes from {@code
+   * /proc/self/cmdline}, and decodes them as UTF-8.
    */
   static final class Arguments {
     private static final char REPLACEMENT = '\uFFFD';
@@ -177,15 +199,21 @@ public final class Main implements Runnable {
     private Arguments() {}
 
     /**
-     * @throws CommandException when an argument can't be restored
+     * Returns a copy of the arguments in which each argument that contains {@code U+FFFD} has been
+     * decoded again from its original bytes.
+     *
+     * @throws CommandException if the original bytes of such an argument are unavailable or are not
+     *     valid UTF-8
      */
     static String[] restore(String[] arguments) {
       return restore(arguments, Path.of("/proc/self/cmdline"));
     }
 
     /**
-     * @param commandLine the Linux file that contains the process's arguments, each followed by a
-     *     NUL
+     * Works like {@link #restore(String[])}, but reads the original bytes from the given file.
+     *
+     * @param commandLine a file in the format of {@code /proc/self/cmdline} on Linux, in which each
+     *     argument is followed by a NUL byte
      */
     static String[] restore(String[] arguments, Path commandLine) {
       var restoredArguments = arguments.clone();
@@ -198,8 +226,10 @@ public final class Main implements Runnable {
     }
 
     /**
-     * @param fromEnd the position of the argument, where 1 is the last; counted from the end
-     *     because the JVM's own arguments come first
+     * Decodes one of the raw arguments as UTF-8.
+     *
+     * @param fromEnd the position of the argument, where 1 is the last argument. The position is
+     *     counted from the end because the JVM's own arguments come first
      */
     private static String decoded(List<byte[]> rawArguments, int fromEnd) {
       try {
@@ -208,7 +238,7 @@ public final class Main implements Runnable {
           return StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
         }
       } catch (CharacterCodingException e) {
-        // Reported below.
+        // Fall through to the usage error below.
       }
       throw new CommandException(
           ExitCode.USAGE,
@@ -227,7 +257,8 @@ public final class Main implements Runnable {
           }
         }
       } catch (IOException e) {
-        rawArguments.clear(); // Only Linux has this file.
+        // The file exists only on Linux. Elsewhere, the arguments cannot be recovered.
+        rawArguments.clear();
       }
       return rawArguments;
     }

@@ -4,6 +4,10 @@ import io.pekkoraft.internal.ops.adminapi.ClusterApi.StopVerdict;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
+/**
+ * The {@code ctl may-stop} command, which checks whether a node can be stopped safely, for example
+ * during a rolling restart. The exit code reports the answer.
+ */
 @Command(
     name = "may-stop",
     description =

@@ -12,11 +12,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Commands that change the members of a group. They read the version of the configuration first and
- * send it with the change, so that a concurrent change is not undone.
+ * The subcommands of {@code ctl} that add, remove and promote the members of a Raft group. Each
+ * command first reads the version of the group's configuration, and sends that version with the
+ * change. If the configuration has changed in the meantime, the request is rejected, so that it
+ * cannot undo a concurrent change.
  */
 final class MembershipCommands {
-  /** Longer than the 60 s that the node waits for a change, so that the node replies first. */
+  /**
+   * The request timeout. It is longer than the 60 seconds that the node waits for a membership
+   * change, so that the node's reply arrives first.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(75);
 
   private static final int CONFLICT = 409;

@@ -20,7 +20,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Copies an application's data between another journal and the replicated journal. */
+/**
+ * The {@code migrate} command, whose subcommands copy an application's data between another journal
+ * and the replicated journal. A subcommand starts a node with the application's configuration, in
+ * place of one of the application's nodes. In a cluster, the other nodes run {@code migrate serve}
+ * in the meantime, so that the replicas are available.
+ */
 @Command(
     name = "migrate",
     description = {
@@ -116,7 +121,12 @@ final class MigrateCommand {
       return new PassRunner(progress);
     }
 
-    /** Starts the node, runs the copy, and prints its result. */
+    /**
+     * Starts a node, runs the copy on that node, prints the result, and stops the node.
+     *
+     * @param storage creates the access to the replicated journal from the node's actor system
+     * @param copy performs the copy, and returns the text to print
+     */
     final int onNode(
         Function<ActorSystem<?>, RaftStorage> storage, Function<RaftStorage, String> copy)
         throws InterruptedException {

@@ -9,7 +9,11 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Starts one node of a cluster, and returns when the node accepts requests. */
+/**
+ * The {@code node} command, which starts one node of a demo cluster that runs in several processes.
+ * The command returns when the node accepts requests, and the node keeps running until the process
+ * is stopped.
+ */
 @Command(
     name = "node",
     description = {
@@ -19,7 +23,7 @@ import picocli.CommandLine.Option;
           + " leadership and stops the node."
     })
 final class NodeCommand extends StartCommand {
-  /** Port 0 is allowed, and selects a free port. */
+  /** The lowest port that {@code --http} accepts. Port 0 selects a free port. */
   private static final int LOWEST_HTTP_PORT = 0;
 
   @Option(names = "--id", required = true, paramLabel = "ID", description = "Id of this node.")

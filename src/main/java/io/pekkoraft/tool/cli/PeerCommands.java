@@ -20,7 +20,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that transfer leadership, take snapshots and skip entries. */
+/**
+ * The subcommands of {@code ctl} that transfer leadership, make peers take a snapshot, and make a
+ * group skip a log entry that no peer can apply.
+ */
 final class PeerCommands {
   private PeerCommands() {}
 

@@ -6,10 +6,18 @@ import io.pekkoraft.internal.core.raft.serialization.RaftSerializer;
 import io.pekkoraft.internal.core.raft.wal.ReadOnlyWal;
 import java.io.IOException;
 
-/** Receives the events of a peer's journal, which it deserializes without an actor system. */
+/**
+ * Receives the journal events of one peer (the changes of its term, vote and log) when the tool
+ * reads the data directory of a stopped node. The events are deserialized without an actor system
+ * and passed to {@link #apply}. An event that cannot be deserialized or applied is reported as
+ * damage.
+ */
 interface PeerEventListener extends ReadOnlyWal.Listener {
   /**
-   * @throws IllegalStateException if the event contradicts earlier ones, which counts as damage
+   * Processes the next deserialized event.
+   *
+   * @throws IllegalStateException if the event contradicts earlier events. The exception is
+   *     reported as damage
    */
   void apply(PeerEvent event);
 
@@ -23,7 +31,7 @@ interface PeerEventListener extends ReadOnlyWal.Listener {
   }
 
   /**
-   * Reads an event that {@link RaftSerializer} has written.
+   * Deserializes an event that {@link RaftSerializer} has written.
    *
    * @throws IllegalArgumentException if the manifest is unknown or the bytes are malformed
    */

@@ -22,7 +22,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that show and control the placement of the event store's replicas. */
+/**
+ * The subcommands of {@code ctl} that show and control the placement, which determines the nodes
+ * that hold the replicas of each Raft group. For example, {@code ctl drain} moves all replicas off
+ * a node so that the node can be removed. The cluster moves the replicas in the background, and a
+ * command that waits for the moves only polls their status.
+ */
 final class PlacementCommands {
   private static final String PATH = "/raft/placement";
 
@@ -30,8 +35,8 @@ final class PlacementCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
-   * After this many consecutive polls without a move in progress, the command prints the possible
-   * reasons why no replica moves.
+   * The number of consecutive polls without a move in progress after which a waiting command prints
+   * the possible reasons why no replica is being moved.
    */
   private static final int IDLE_POLLS_BEFORE_HINT = 20;
 
@@ -111,7 +116,9 @@ final class PlacementCommands {
     }
   }
 
-  /** Nodes with the same reason share a line. */
+  /**
+   * Prints why some nodes hold no replica. Nodes with the same reason are listed on the same line.
+   */
   static <T> void printWhyNoReplica(
       CtlCommand ctl,
       List<T> nodes,
@@ -138,7 +145,10 @@ final class PlacementCommands {
     return table;
   }
 
-  /** A node that has returned with an empty data directory has two under one name. */
+  /**
+   * Returns the label for a node's former data directory. A node that has restarted with an empty
+   * disk has two data directories in the placement, and both have the node's name.
+   */
   private static String oldDisk(String node) {
     return node + " (old disk)";
   }
@@ -167,14 +177,15 @@ final class PlacementCommands {
         : "The placement is not balanced yet.";
   }
 
-  /** A subcommand that can wait for moves. */
+  /** The base class of the subcommands that can wait until replicas have been moved. */
   abstract static class Waiting extends CtlCommand.Subcommand {
     @Mixin ProgressBar progress;
 
     /**
-     * Waits until no replica is left to move, and shows the progress.
+     * Polls the placement until no replica is left to move, and shows the progress in the meantime.
+     * Returns the final placement.
      *
-     * @param countLeft counts the replicas that are left to move
+     * @param countLeft returns the number of replicas that are left to move in a placement
      */
     final PlacementStatus awaitMoves(
         PlacementStatus initial, ToIntFunction<PlacementStatus> countLeft)
@@ -213,7 +224,10 @@ final class PlacementCommands {
               + " node move after `ctl declare-lost`.";
     }
 
-    /** The placement a moment later. Another endpoint may answer, which knows only an older one. */
+    /**
+     * Waits for one poll interval, and returns the current placement. Returns {@code known} if the
+     * fetched placement has an older version, which can happen when a different node answers.
+     */
     final PlacementStatus next(PlacementStatus known) throws InterruptedException {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       try {
@@ -258,8 +272,9 @@ final class PlacementCommands {
     }
 
     /**
-     * The number of replicas by which the data directories exceed the average; at least 1 until the
-     * placement is balanced.
+     * Estimates the number of replicas that are left to move, as the total number by which the
+     * running data directories exceed the average. The estimate is at least 1 until the placement
+     * is balanced, and 0 after that.
      */
     private static int estimateReplicasLeft(PlacementStatus placement) {
       if (placement.balanced()) {
@@ -334,7 +349,10 @@ final class PlacementCommands {
       return ctl.show(finalPlacement, () -> ctl.println(name + " can be stopped permanently."));
     }
 
-    /** The number of replicas left on the node; at least 1 until the node can be stopped. */
+    /**
+     * Returns the number of replicas that are left on the node. The result is at least 1 until the
+     * node can be stopped.
+     */
     private int replicasLeft(PlacementStatus placement) {
       return placement.dataDirs().stream()
           .filter(dataDir -> dataDir.node().equals(name))

@@ -13,7 +13,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A progress bar on standard error, with its option. */
+/**
+ * A picocli mixin that draws a progress bar on standard error. The bar is shown only if the command
+ * runs on a terminal, or if the option {@code --progress} is given.
+ */
 final class ProgressBar implements PassRunner.Progress {
   private static final int BAR_WIDTH = 30;
   private static final int MIB = 1 << 20;
@@ -36,7 +39,9 @@ final class ProgressBar implements PassRunner.Progress {
   }
 
   /**
-   * @param fraction from 0 to 1
+   * Draws the bar with the given progress, followed by a short text.
+   *
+   * @param fraction the completed part of the work, from 0 to 1
    */
   void show(double fraction, String text) {
     var filled = (int) (BAR_WIDTH * fraction);
@@ -68,13 +73,20 @@ final class ProgressBar implements PassRunner.Progress {
     }
   }
 
-  /** Removes the bar. */
+  /** Erases the bar from the terminal. */
   @Override
   public void end() {
     draw("");
   }
 
-  /** Shows the progress of an operation on a backup, and lets it clean up after Ctrl-C. */
+  /**
+   * Runs an operation, such as a backup or a restore, and shows the progress that the operation
+   * reports to the given listener.
+   *
+   * <p>After Ctrl-C, the listener throws a {@link CancellationException} to abort the operation. A
+   * shutdown hook delays the exit of the JVM by up to {@link #CLEANUP_TIMEOUT}, so that the
+   * operation can clean up.
+   */
   <T> T of(Function<Consumer<BackupProgress>, T> operation) {
     var ended = new CompletableFuture<Void>();
     var hook = new Thread(() -> cancel(ended));

@@ -22,7 +22,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Shows and controls projections and their views. */
+/**
+ * The subcommands of {@code ctl} that show and control projections and their views. A view is a
+ * read model that is stored in the event store, and consists of the tables that the projection of
+ * the same name fills. An instance is the part of a projection that has one {@code ProjectionId}
+ * and its own offset.
+ */
 final class ProjectionCommands {
   private static final String PATH = "/raft/projections";
 
@@ -87,7 +92,7 @@ final class ProjectionCommands {
       }
     }
 
-    /** As one word of a shell. */
+    /** Quotes the text if necessary, so that a shell treats it as a single argument. */
     private static String word(String text) {
       return text.matches("[\\w.:-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
@@ -208,7 +213,10 @@ final class ProjectionCommands {
     }
   }
 
-  /** A subcommand that concerns one projection. */
+  /**
+   * The base class of the subcommands that work on one projection, whose name is the first
+   * argument.
+   */
   abstract static class Named extends CtlCommand.Subcommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "Name of the projection or view.")
     String name;
@@ -222,7 +230,10 @@ final class ProjectionCommands {
     }
   }
 
-  /** A subcommand that concerns all instances of a projection, or one. */
+  /**
+   * The base class of the subcommands that apply to all instances of a projection, or to the single
+   * instance that {@code --instance} selects.
+   */
   abstract static class ForInstances extends Named {
     @Option(
         names = "--instance",
@@ -407,7 +418,10 @@ final class ProjectionCommands {
     }
   }
 
-  /** A subcommand that concerns one table of a view. */
+  /**
+   * The base class of the subcommands that work on one table of a view, which {@code --table}
+   * selects.
+   */
   abstract static class OfTable extends Named {
     @Option(names = "--table", paramLabel = "TABLE", description = "For a view with named tables.")
     private String table;

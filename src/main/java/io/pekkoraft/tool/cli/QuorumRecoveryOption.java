@@ -4,10 +4,14 @@ import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
 import java.util.List;
 
 /**
- * One way to continue without a quorum: what the operator is shown, and the change after consent.
+ * A prepared loss-of-quorum recovery that has not been carried out yet. {@link RecoverCommand}
+ * shows the plan and the notes to the operator, and runs the change after the operator has
+ * confirmed it.
  *
- * @param notes what else the operator has to know before deciding
- * @param nextStep what the operator does after the change
+ * @param plan the affected groups, and the replica from which each group continues
+ * @param notes warnings and other information that the operator needs before deciding
+ * @param change carries out the recovery
+ * @param nextStep the instructions that are printed after the change
  */
 record QuorumRecoveryOption(
     RecoveryPlan plan, List<String> notes, Runnable change, String nextStep) {}

@@ -8,16 +8,21 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The data directory of a stopped node. No node can start in it until it is closed.
+ * The data directory of a stopped node, opened for reading. The directory is locked, so no node can
+ * start in it until this object is closed.
  *
- * @param snapshots the directory with the peers' snapshot directories
+ * @param snapshots the directory that contains the snapshot directories of the peers
+ * @param wal the node's journal (write-ahead log)
  */
 record ReadOnlyDataDir(Path path, Path snapshots, ReadOnlyWal wal) implements AutoCloseable {
   static final String SNAPSHOTS_HELP =
       "pekko-raft.snapshots.dir of the node. Default: snapshots in the data directory.";
 
   /**
-   * @param snapshots null for the default
+   * Opens and locks a data directory.
+   *
+   * @param snapshots the snapshot directory, or null for the default location inside the data
+   *     directory
    * @throws CommandException if the directory has no journal, or is in use
    */
   static ReadOnlyDataDir open(Path path, Path snapshots) {
@@ -41,7 +46,7 @@ record ReadOnlyDataDir(Path path, Path snapshots, ReadOnlyWal wal) implements Au
         + (text.endsWith(".") ? "" : ".");
   }
 
-  /** The peers that have events. */
+  /** Returns the peers that have events in the journal. */
   List<PeerName> peers() {
     return wal.persistenceIds().stream().flatMap(id -> PeerName.of(id).stream()).toList();
   }

@@ -18,7 +18,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Recovers from a lost quorum: shows the plan and what may be lost, asks, and carries it out. */
+/**
+ * The {@code recover} command, which lets groups continue after they have permanently lost their
+ * quorum. Acknowledged writes may be lost, so the command first prints its plan and the possible
+ * loss, and asks for confirmation.
+ *
+ * <p>For the event store, the command asks a running node to plan and carry out the recovery. With
+ * {@code --data}, the command instead edits the data directory of a stopped node (see {@link
+ * DirectoryRecovery}).
+ */
 @Command(
     name = "recover",
     description = {
@@ -80,7 +88,8 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
   private int recoverDirectory() {
     requireUsage(lost.isEmpty(), "Give either the lost nodes or --data, not both.");
     QuorumRecoveryOption recovery;
-    // The lock keeps the node from starting, and the plan from ageing, while the operator decides.
+    // Keep the directory locked while the operator decides, so that the node cannot start and make
+    // the plan outdated.
     try (var data = directory.open()) {
       recovery = directory.plan(data, DataVerifier.verify(data, progress), this);
       confirm(recovery);

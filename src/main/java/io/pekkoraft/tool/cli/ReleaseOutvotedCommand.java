@@ -6,6 +6,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
+/**
+ * The {@code ctl release-outvoted} command, which lets a node delete the files of its outvoted
+ * replicas. A replica is outvoted when its data is found to differ from that of the majority. The
+ * node keeps the files, because they may contain data that no other replica has.
+ */
 @Command(
     name = "release-outvoted",
     description =

@@ -35,7 +35,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Replaces and deletes stored data. Each command shows a preview, and then asks. */
+/**
+ * The subcommands of {@code ctl} that replace or delete stored events, snapshots and entities. Each
+ * command first requests a preview of the changes, prints the preview, and asks for confirmation. A
+ * deletion skips any entity that has been written since the preview.
+ */
 final class RepairCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int MAX_LISTED = 20;
@@ -62,7 +66,13 @@ final class RepairCommands {
       return ctl.endpoints(TIMEOUT).post("/raft/entities/" + action, request, result).value();
     }
 
-    /** With {@code --json}, prints one report: the result, or else the preview. */
+    /**
+     * Prints the preview, asks for confirmation, applies the changes, and prints the result. With
+     * {@code --json}, a single report is printed: the result if the changes were applied, and
+     * otherwise the preview.
+     *
+     * @return the exit code, which indicates a failure if any change was rejected or skipped
+     */
     final int run(RepairReport preview, Supplier<RepairReport> apply) {
       var planned = preview.with(Status.PLANNED);
       list("To change:", planned);
@@ -136,7 +146,8 @@ final class RepairCommands {
       var preview =
           CleanupRun.previewAll(
               after -> {
-                // Ids are listed in the order of their slices.
+                // The ids are listed in the order of their slices, so the slice of the last id
+                // measures the progress.
                 var slice = after.map(Slices::sliceOf);
                 slice.ifPresent(it -> progress.show((double) it / Slices.COUNT, "Preview"));
                 return post(
@@ -284,7 +295,10 @@ final class RepairCommands {
               data, prefix, true, 0, Optional.empty(), age.map(CleanUp::parse), options));
     }
 
-    /** There is no "m", which one operator would read as minutes and another as months. */
+    /**
+     * Parses an age in days or hours, such as {@code 90d} or {@code 12h}. The unit "m" is
+     * deliberately not supported, because it could be read as either minutes or months.
+     */
     private static Duration parse(String age) {
       requireUsage(
           age.matches("[0-9]{1,5}[dh]"), "--older-than takes days or hours, as in 90d or 12h.");

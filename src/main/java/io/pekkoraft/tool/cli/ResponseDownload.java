@@ -19,13 +19,18 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The content of an HTTP response, received at the pace of its reader. Unlike the stream of the
- * JDK's client, it does not wait forever for a server that has fallen silent.
+ * An input stream over the body of an HTTP response, which {@link Endpoints#download} uses for
+ * backups and exports. Data is requested from the server only as fast as the stream is read. Unlike
+ * the stream of the JDK's HTTP client, this stream fails after a timeout if the server stops
+ * sending, instead of waiting forever.
  */
 final class ResponseDownload extends InputStream {
   private final Duration timeout;
 
-  /** Each list of buffers, or the exception that ends the content. */
+  /**
+   * The received data that has not been read yet. Each element is a completed future with a list of
+   * buffers, or a failed future that marks the end of the body or a broken connection.
+   */
   private final BlockingQueue<CompletableFuture<List<ByteBuffer>>> received =
       new LinkedBlockingQueue<>();
 
@@ -41,7 +46,11 @@ final class ResponseDownload extends InputStream {
     return hasBegun;
   }
 
-  /** Its body is empty, and is available at once. */
+  /**
+   * Returns the subscriber that passes the response body to this stream. The subscriber immediately
+   * reports an empty array as its body, so that {@code HttpClient.send} returns without waiting for
+   * the download to finish.
+   */
   BodySubscriber<byte[]> subscriber() {
     hasBegun = true;
     return new BodySubscriber<>() {
@@ -79,7 +88,11 @@ final class ResponseDownload extends InputStream {
     return Byte.toUnsignedInt(nextBuffer().get());
   }
 
-  /** The content says where it ends, so a read beyond that throws an {@link EOFException}. */
+  /**
+   * Reads the next bytes of the body. At the end of the body, this method throws an {@link
+   * EOFException} instead of returning -1. The downloaded format marks its own end, so a reader
+   * never reads beyond the end of a complete download.
+   */
   @Override
   public int read(byte[] target, int offset, int length) throws IOException {
     if (length == 0) {

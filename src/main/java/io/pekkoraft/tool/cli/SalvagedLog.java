@@ -13,9 +13,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The usable part of a damaged journal of a peer: the entries that follow an intact snapshot, or
- * the beginning of the log, up to the first lost event. A lost event may have replaced entries
- * (§5.3), so the entries after it are not used even if their indexes fit.
+ * Reconstructs the usable part of a peer's Raft log from a damaged journal, for {@code recover
+ * --salvage-to}. The usable entries start after an intact snapshot, or at the beginning of the log,
+ * and stop at the first journal event that was lost.
+ *
+ * <p>A lost event may have replaced entries (§5.3), so the entries that were appended after it are
+ * not used even if their indexes fit. For example, if entries 1 to 10 are followed by a corrupt
+ * event and then by entries 11 to 20, only entries 1 to 10 are salvaged.
  */
 final class SalvagedLog implements PeerEventListener {
   private static final int ENTRIES_PER_EVENT = 64;
@@ -26,7 +30,10 @@ final class SalvagedLog implements PeerEventListener {
   private LogIndex lastSeen = LogIndex.ZERO;
   private boolean isAfterGap;
 
-  /** Whether the journal's log has another entry at the snapshot's index than the snapshot (§7). */
+  /**
+   * True if the journal's entry at the snapshot's index has a different term than the snapshot. The
+   * entries that follow such an entry must be discarded (§7).
+   */
   private boolean contradictsSnapshot;
 
   SalvagedLog(Optional<SnapshotMeta> snapshot) {
@@ -71,7 +78,11 @@ final class SalvagedLog implements PeerEventListener {
     }
   }
 
-  /** The position of the last usable entry; {@link LogPosition#ORIGIN} if nothing is usable. */
+  /**
+   * Returns the position of the last usable entry, or the position of the snapshot if no entry
+   * after it is usable. Returns {@link LogPosition#ORIGIN} if there is neither a snapshot nor a
+   * usable entry.
+   */
   LogPosition last() {
     return entries.isEmpty()
         ? base
@@ -79,12 +90,20 @@ final class SalvagedLog implements PeerEventListener {
             entries.get(entries.size() - 1).term(), base.index().plus(entries.size()));
   }
 
-  /** The last index of the damaged log, as far as its readable events show. */
+  /**
+   * Returns the last index of the damaged log according to its readable events, including the
+   * entries that are not usable.
+   */
   LogIndex lastSeen() {
     return lastSeen;
   }
 
-  /** The events of a new journal with the usable data, for the only peer of a forced group. */
+  /**
+   * Returns the events of a new journal that contains the usable data, and that makes the peer the
+   * only member of a new group.
+   *
+   * @param forced the peer's identity in the new group
+   */
   List<PeerEvent> toEvents(PeerIdentity forced) {
     Term term = last().term();
     var events = new ArrayList<PeerEvent>();

@@ -26,13 +26,17 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * The usable data of a peer in a damaged directory: its newest intact snapshot, and the log after
- * it.
+ * The usable data of one peer in a damaged data directory: the peer's newest intact snapshot, and
+ * the log entries that follow the snapshot. The command {@code recover --salvage-to} writes this
+ * data to a new directory, in which the peer becomes the only member of a new group.
  */
 record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log) {
   private record Snapshot(Path file, SnapshotMeta meta) {}
 
-  /** Reads each peer that has events or a snapshot directory. Changes no file. */
+  /**
+   * Reads the usable data of each peer that has journal events or a snapshot directory. No file is
+   * changed.
+   */
   static List<SalvagedPeer> readAll(ReadOnlyDataDir data) {
     try {
       var names = new TreeSet<>(Comparator.comparing(PeerName::toString));
@@ -79,7 +83,8 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
           intact.add(
               new Snapshot(item.file(), SnapshotDirectory.check(directory, item.id().get())));
         } catch (SnapshotException damaged) {
-          // An older snapshot, or the log alone, may still be usable.
+          // Skip the corrupt snapshot, because an older snapshot, or the log alone, may still be
+          // usable.
         }
       }
     }
@@ -90,9 +95,14 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
     snapshotFile.ifPresent(file -> copySnapshot(file, dataDir));
   }
 
-  /** Writes the log to a new directory, as that of the only peer of a new group. */
+  /**
+   * Writes the salvaged log to the journal of a new data directory, and makes the peer the only
+   * member of a new group. The new group continues at a higher term and index than any that the
+   * former group is known to have used.
+   */
   void writeLogTo(OfflineNode node) {
-    // The event with the former group's id may be lost, so the new id takes its place.
+    // Use the new group's id as the former group's id as well, because the journal event that
+    // contains the real former id may have been lost.
     var id = NewGroup.randomId();
     var before = new PeerIdentity(Incarnation.of(id.value()), id, Configuration.NONE);
     var group = NewGroup.ofSurvivor(name.group(), id, name.id(), before);
@@ -127,7 +137,10 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
     return !log.last().equals(LogPosition.ORIGIN);
   }
 
-  /** The loss that the directory itself shows. */
+  /**
+   * Returns a description of the data that this peer is known to lose, or empty if the directory
+   * shows no loss. The actual loss may be greater, because only the readable events are considered.
+   */
   Optional<String> knownLoss() {
     var last = log.last().index();
     if (!hasData()) {

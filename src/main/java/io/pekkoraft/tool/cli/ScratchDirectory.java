@@ -18,28 +18,39 @@ import java.util.function.Function;
 import picocli.CommandLine.Option;
 
 /**
- * Gives a command a temporary directory for restored data, and has the option that says where.
+ * A picocli mixin that provides a temporary directory for commands that restore data in order to
+ * read it, such as {@code ctl export}. The option {@code --scratch-dir} selects the parent
+ * directory.
  *
- * <p>No erasure reaches that data. So only the user can read the directory, and it is deleted when
- * the command ends, fails or is interrupted. If the process is killed, the next command of the same
- * user that has the same parent directory deletes it.
+ * <p>An erasure, which removes deleted data from the files of the nodes, does not reach this copy
+ * of the data. The directory is therefore readable only by the user, and is deleted when the
+ * command completes, fails or is interrupted. If the process is killed, a later command deletes the
+ * directory, provided that it is run by the same user with the same parent directory.
  */
 final class ScratchDirectory {
   static final String PREFIX = "pekko-raft-scratch-";
 
   private static final long MEMORY_BYTES = 128 << 20;
 
-  /** Stays free for RocksDB's compactions, and for the other users of the disk. */
+  /**
+   * The disk space that must remain free for RocksDB's compactions and for other users of the disk.
+   */
   private static final long RESERVE_BYTES = 64 << 20;
 
   /**
-   * After Ctrl-C, a command that is blocked on its output or the network gets this long to stop.
-   * The deletion must be the last thing that the process waits for. Otherwise a command that is
-   * still running could write new files after it.
+   * The time that the shutdown hook waits after Ctrl-C for the command to stop, before the hook
+   * deletes the directory. The command may be blocked on its output or on the network.
+   *
+   * <p>This timeout is longer than that of the {@link ProgressBar}'s shutdown hook, because the
+   * deletion must be the last thing that the process waits for. Otherwise a command that is still
+   * running could write new files after the deletion.
    */
   private static final Duration STOP_TIMEOUT = ProgressBar.CLEANUP_TIMEOUT.plusSeconds(1);
 
-  /** A younger directory may belong to a command that has not locked it yet. */
+  /**
+   * The minimum age at which an unlocked scratch directory counts as abandoned and is deleted. A
+   * newer directory may belong to a command that has created it but has not locked it yet.
+   */
   private static final Duration MIN_ABANDONED_AGE = Duration.ofMinutes(1);
 
   @Option(
@@ -57,10 +68,11 @@ final class ScratchDirectory {
     this.parent = parent;
   }
 
-  /** Runs an operation in a new directory, and deletes the directory afterwards. */
+  /** Runs an operation in a new temporary directory, and deletes the directory afterwards. */
   <T> T use(Function<ScratchArea, T> operation) {
     try {
-      var directory = Files.createTempDirectory(parent, PREFIX); // Only its owner has access.
+      // A temporary directory is accessible only to its owner.
+      var directory = Files.createTempDirectory(parent, PREFIX);
       var ended = new CompletableFuture<Void>();
       var hook = new Thread(() -> deleteAtExit(directory, ended));
       try {
@@ -82,7 +94,9 @@ final class ScratchDirectory {
     }
   }
 
-  @SuppressWarnings("try") // The lock only tells other commands that the directory is in use.
+  // The lock is never referenced, because it only signals to other commands that the directory is
+  // in use.
+  @SuppressWarnings("try")
   private <T> T useLocked(Path directory, Function<ScratchArea, T> operation) throws IOException {
     try (var lock = DirectoryLock.take(directory).orElseThrow();
         var files = new LocalFiles(MEMORY_BYTES)) {
@@ -105,7 +119,7 @@ final class ScratchDirectory {
             deleteUnlessLocked(other);
           }
         } catch (NoSuchFileException e) {
-          // Another command has just deleted it.
+          // Ignore the directory, because another command has just deleted it.
         }
       }
     }
@@ -122,7 +136,8 @@ final class ScratchDirectory {
   private void requireRoom(long bytes) {
     var disk = parent.toFile();
     var missing = bytes + RESERVE_BYTES - disk.getUsableSpace();
-    if (missing > 0 && disk.getTotalSpace() > 0) { // Some file systems report no sizes.
+    // Skip the check on file systems that report no sizes.
+    if (missing > 0 && disk.getTotalSpace() > 0) {
       throw new CommandException(
           ExitCode.FAILED,
           "The scratch directory in ["
@@ -133,7 +148,10 @@ final class ScratchDirectory {
     }
   }
 
-  /** Synchronized, because the command and its shutdown hook may both get here. */
+  /**
+   * Deletes a scratch directory. The method is synchronized because the command and its shutdown
+   * hook may call it at the same time.
+   */
   private synchronized void delete(Path directory) throws IOException {
     DataDirectory.deleteTree(directory);
   }
@@ -151,7 +169,7 @@ final class ScratchDirectory {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException exiting) {
-      // The hook is already running.
+      // The JVM is already shutting down, so the hook can no longer be removed.
     }
   }
 }

@@ -13,7 +13,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Lets a projection pass events, and shows those that it has passed. */
+/**
+ * The subcommands of {@code ctl} that let a projection continue without processing certain events.
+ * The command {@code skip} skips the event on which a projection instance fails, {@code skipped}
+ * lists the skipped events, and {@code set-offset} moves an instance to another offset.
+ */
 final class SkipCommands {
   private SkipCommands() {}
 

@@ -12,9 +12,10 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The standard output of a command. It writes text as UTF-8 in any locale. When a write fails, for
- * example on a full disk, it throws a {@link CommandException}; a {@link PrintWriter} alone would
- * ignore the error.
+ * The standard output of a command, which writes text as UTF-8 regardless of the locale. When a
+ * write fails, for example because the disk is full, this writer throws a {@link CommandException}.
+ * A plain {@link PrintWriter} would ignore the error, and the command would report success with
+ * incomplete output.
  */
 final class StandardOutput extends PrintWriter {
 
@@ -26,15 +27,18 @@ final class StandardOutput extends PrintWriter {
     return new StandardOutput(new ThrowingStream(out));
   }
 
-  /** The standard output of the process. It bypasses {@code System.out}, which hides errors. */
+  /**
+   * Returns a writer for the standard output of the process. The writer bypasses {@code
+   * System.out}, which ignores write errors.
+   */
   static StandardOutput ofProcess() {
     return to(new FileOutputStream(FileDescriptor.out));
   }
 
   /**
-   * Whether the output is a terminal. From JDK 22 on, a console may exist even if the output is a
-   * pipe, so {@code Console.isTerminal} decides. JDK 17 lacks that method, so it is called by
-   * reflection.
+   * Returns true if the process is attached to a terminal. In JDK 22 and later, a console may exist
+   * even if the output is a pipe, so {@code Console.isTerminal} is checked as well. That method
+   * does not exist in JDK 17, so it is called by reflection.
    */
   static boolean isTerminal() {
     var console = System.console();
@@ -76,7 +80,8 @@ final class StandardOutput extends PrintWriter {
     }
 
     private static CommandException failed(IOException e) {
-      // A command such as `head` closes the pipe when it has read enough. That needs no message.
+      // Print no message for a closed pipe, because a program such as `head` closes the pipe when
+      // it has read enough.
       var isClosedPipe = String.valueOf(e.getMessage()).contains("Broken pipe");
       return new CommandException(
           ExitCode.NO_OUTPUT, isClosedPipe ? "" : "The output could not be written: " + e + ".");

@@ -39,11 +39,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** The commands for a standby: a restore that follows the archive until it is promoted. */
+/**
+ * The commands and options for a standby. A standby is a set of data directories that {@code backup
+ * restore --follow} keeps up to date with the archive (the continuous backup) of another cluster.
+ * It serves no requests until {@code backup promote} turns it into a new cluster. The command
+ * {@code backup standby} shows its status.
+ *
+ * <p>The nodes of a standby coordinate through files in a shared location, which by default is the
+ * archive itself. The same mechanism lets several machines each restore their own data directory
+ * with {@code backup restore --nodes}.
+ */
 final class StandbyCommands {
   private StandbyCommands() {}
 
-  /** The option that all commands of a standby share. */
+  /**
+   * A picocli mixin for the option {@code --coordination}, which all commands of a standby share.
+   * The option specifies the location through which the standby's nodes coordinate.
+   */
   static final class Location {
     @Option(
         names = "--coordination",
@@ -62,7 +74,11 @@ final class StandbyCommands {
     }
   }
 
-  /** The options with which {@code backup restore} runs nodes of a standby. */
+  /**
+   * A picocli mixin with the options that make {@code backup restore} run as a standby ({@code
+   * --follow}), or as one of several nodes that each restore their own directory ({@code --nodes}).
+   * This class also runs such a restore.
+   */
   static final class Nodes {
     private static final Duration DEFAULT_ERASE_WITHIN = Duration.ofDays(7);
     private static final long MEMORY_BYTES = 64 << 20;
@@ -94,7 +110,13 @@ final class StandbyCommands {
 
     @Mixin private Location coordination;
 
-    /** Whether the restore is that of a standby, or of one node. Throws if the options conflict. */
+    /**
+     * Returns true if {@code --follow} or {@code --nodes} was given, in which case the restore must
+     * be performed by {@link #run}.
+     *
+     * @param hasEnd true if {@code --time} or {@code --offset} was given
+     * @throws CommandException if the options conflict
+     */
     boolean areRequested(RestoreTarget target, boolean hasEnd) {
       require(!follows || !hasEnd, "--follow can't have a --time or an --offset.");
       require(follows || eraseWithin == null, "--erase-within needs --follow.");
@@ -115,7 +137,10 @@ final class StandbyCommands {
       }
     }
 
-    /** Runs one node for each directory, until all have ended. */
+    /**
+     * Runs one {@link Standby} node for each target directory on the calling thread, and returns
+     * when all of these nodes have finished.
+     */
     void run(BackupCommand.Subcommand command, RestoreTarget target, RestorePoint end) {
       var isBackup = command.isBackup();
       require(!isBackup || !follows, "--follow needs an archive, but BACKUP is a single backup.");
@@ -221,7 +246,10 @@ final class StandbyCommands {
     }
   }
 
-  /** A time like those in a configuration file. */
+  /**
+   * Parses a duration in the style of a configuration file, such as {@code 30s}, {@code 5m}, {@code
+   * 12h} or {@code 7d}.
+   */
   static final class TimeSpan implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -232,7 +260,10 @@ final class StandbyCommands {
     }
   }
 
-  /** A command for the whole standby. */
+  /**
+   * The base class of the commands that apply to a standby as a whole rather than to one of its
+   * nodes.
+   */
   abstract static class Subcommand extends CliCommand implements Runnable {
     @Parameters(
         paramLabel = "ARCHIVE",

@@ -3,12 +3,19 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.internal.core.common.util.ExceptionCauses;
 import org.slf4j.LoggerFactory;
 
-/** A command that starts a server, and returns when it accepts requests. */
+/**
+ * The base class of the commands that start a server in this process, {@code demo} and {@code
+ * node}. Such a command returns when the server accepts requests, and the server keeps running. An
+ * exception during startup is converted into a short error message.
+ */
 abstract class StartCommand implements Runnable {
   private final String subject;
 
   /**
-   * @param subject completes the sentence "The ... can't start"
+   * Creates the command.
+   *
+   * @param subject the name of what is started, such as "node". It is inserted into the error
+   *     message "The ... can't start"
    */
   StartCommand(String subject) {
     this.subject = subject;
@@ -16,13 +23,16 @@ abstract class StartCommand implements Runnable {
 
   abstract void start();
 
-  /** Sets the variables of {@code logback.xml}, before it is read. */
+  /**
+   * Lets a subclass set the system properties that {@code logback.xml} uses. This method is called
+   * before logging is initialized, and does nothing by default.
+   */
   void configureLog() {}
 
   @Override
   public final void run() {
     configureLog();
-    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
+    // Initialize SLF4J now, before Pekko starts to log from many threads at once.
     LoggerFactory.getILoggerFactory();
     try {
       start();
@@ -31,7 +41,11 @@ abstract class StartCommand implements Runnable {
     }
   }
 
-  /** Pekko wraps the failure of an extension, such as the replicated journal. */
+  /**
+   * Returns the message that explains a startup failure. If an extension such as the replicated
+   * journal has failed, Pekko wraps the exception in a generic one, so the message of the cause is
+   * returned.
+   */
   private static String reason(Throwable failure) {
     var cause = ExceptionCauses.unwrapped(failure);
     var reason = ExceptionCauses.reasonOf(cause);

@@ -22,7 +22,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
 
-/** Commands that print the state of a group or, if there are several, of the cluster. */
+/**
+ * The subcommands {@code status}, {@code watch}, {@code explain} and {@code members} of {@code
+ * ctl}, which print the state of a Raft group. If the node reports several groups and {@code
+ * --group} is not given, the first three commands print the state of the whole cluster instead.
+ */
 final class StatusCommands {
   private static final String CLEAR_SCREEN = "\u001B[H\u001B[2J";
 
@@ -44,7 +48,9 @@ final class StatusCommands {
     private record Report(Object json, Runnable printText) {}
 
     /**
-     * @param peers has an empty status for a member that does not answer
+     * The JSON output of {@code ctl status} for a single group.
+     *
+     * @param peers the status of each member, which is empty if the member does not respond
      */
     private record GroupStatus(
         String group,
@@ -222,8 +228,9 @@ final class StatusCommands {
     }
 
     /**
-     * Prints the status, or the failure to fetch it. That failure does not end the command, because
-     * operators use {@code watch} to observe outages.
+     * Prints the status once, or prints the error if the status cannot be fetched, and returns the
+     * corresponding exit code. Such an error does not stop the command, because operators use
+     * {@code watch} to observe outages.
      */
     private int printStatus(Endpoints endpoints) {
       Status.Report report;

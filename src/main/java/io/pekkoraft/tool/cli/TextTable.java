@@ -9,8 +9,8 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Help.Ansi;
 
 /**
- * Prints rows under headings, with columns as wide as necessary. Columns of numbers are aligned to
- * the right.
+ * Formats command output as a table with column headings. Each column is as wide as its widest cell
+ * or its heading, and columns of numbers are right-aligned.
  */
 final class TextTable {
   private static final String EMPTY_CELL = "-";
@@ -27,15 +27,18 @@ final class TextTable {
     this.headings = List.of(headings);
   }
 
-  /** Adds a row. {@code null}, an empty {@code Optional} and empty text are printed as a dash. */
+  /**
+   * Adds a row. A cell that is {@code null}, an empty {@code Optional} or an empty string is
+   * printed as a dash.
+   */
   TextTable row(Object... cells) {
     return styledRow("", cells);
   }
 
   /**
-   * Adds a row with a style.
+   * Adds a row that is printed in the given style if the output supports ANSI escape codes.
    *
-   * @param style a picocli ANSI style, such as {@code bold}; empty for none
+   * @param style a picocli ANSI style, such as {@code bold}, or an empty string for plain text
    */
   TextTable styledRow(String style, Object... cells) {
     if (cells.length != headings.size()) {

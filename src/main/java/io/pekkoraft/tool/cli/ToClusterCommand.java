@@ -25,7 +25,12 @@ import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Backs up the data directory of a stopped JVM, and restores it as a cluster. */
+/**
+ * The {@code journal to-cluster} command, which converts an event store that ran in a single JVM
+ * into the data directories of a new Pekko Cluster. The command starts a temporary node on the
+ * stopped application's data directory, takes a backup, and restores that backup into the new
+ * directories.
+ */
 @Command(
     name = "to-cluster",
     description = {
@@ -57,7 +62,13 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     return ExitCode.OK;
   }
 
-  /** Refuses a directory that has anything else. */
+  /**
+   * Returns the number of event groups (the Raft groups of the event store) in the directory.
+   *
+   * @throws CommandException if the directory is damaged, has no event store that was written
+   *     without a cluster, or also contains other groups or persistent actors, which the conversion
+   *     would leave behind
+   */
   private int countEventGroups(DataVerifier.Report report) {
     if (!report.isIntact()) {
       throw VerifyCommand.damaged(this, report, "");

@@ -15,7 +15,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Copies the replicated journal into the tables of pekko-persistence-jdbc. */
+/**
+ * The {@code migrate to-jdbc} command, which copies the replicated journal into the tables of
+ * pekko-persistence-jdbc and translates the offsets of projections.
+ */
 @Command(
     name = "to-jdbc",
     description =

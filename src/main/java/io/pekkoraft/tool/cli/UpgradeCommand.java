@@ -4,7 +4,12 @@ import io.pekkoraft.internal.cluster.placement.UpgradeStatus;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
-/** Shows and finalizes a rolling upgrade of the library. */
+/**
+ * The {@code ctl upgrade} command, which shows the state of a rolling upgrade of the library. A
+ * single format version covers everything that nodes store and send. The subcommand {@code
+ * finalize} activates the newest format version if all nodes support it, after which the upgrade
+ * cannot be rolled back.
+ */
 @Command(
     name = "upgrade",
     description = "Prints the active format version, and the versions that each node supports.")

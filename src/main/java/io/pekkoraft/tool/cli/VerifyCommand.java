@@ -16,6 +16,10 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
+/**
+ * The {@code journal verify} command, which checks the data directory of a stopped node with {@link
+ * DataVerifier}, and prints the report together with advice on repairing any damage.
+ */
 @Command(
     name = "verify",
     description = {
@@ -53,7 +57,12 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     return report.isIntact() ? ExitCode.OK : ExitCode.DAMAGED;
   }
 
-  /** Prints the report, and returns the failure of a command that needs sound data. */
+  /**
+   * Prints the verification report, and returns the exception with which a command fails if it
+   * requires an undamaged data directory.
+   *
+   * @param advice a sentence to append to the error message, or an empty string
+   */
   static CommandException damaged(CliCommand command, Report report, String advice) {
     print(command.out(), report);
     return new CommandException(ExitCode.DAMAGED, ("Nothing was changed. " + advice).strip());
@@ -96,7 +105,8 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     if (peer.isIncomplete()) {
       return "incomplete";
     }
-    // Damage to the files that all peers share may concern any of them.
+    // Report "unknown" if a file that all peers share is damaged, because that damage may affect
+    // any peer.
     return report.damages().isEmpty() ? "intact" : "unknown";
   }
 
@@ -123,7 +133,10 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     }
   }
 
-  /** The optional components are empty if the peer's journal is damaged. */
+  /**
+   * The verification result of one peer, in the form in which it is printed. All optional
+   * components are empty if the peer's journal is damaged.
+   */
   private record PeerResult(
       String group,
       String peer,

@@ -1,7 +1,8 @@
 /**
- * The command line: it starts nodes and demos, sends requests to running nodes over HTTP, and
- * verifies, dumps and repairs data directories.
+ * The {@code pekko-raft} command-line tool, which is built with picocli. Its commands start nodes
+ * and demos, send requests to running nodes over HTTP, restore backups, migrate journals, and
+ * verify, dump and repair the data directories of stopped nodes.
  *
- * <p>May depend on every package. No package depends on it.
+ * <p>This package may depend on every other package. No package depends on it.
  */
 package io.pekkoraft.tool.cli;

@@ -20,8 +20,9 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * A web page that shows the peers of a group, their logs and their messages. The route serves the
- * page at {@code /}, and its data at {@code GET /raft/events}.
+ * The HTTP route of the demo's dashboard, a web page that shows the peers of a Raft group, their
+ * logs and their messages. The route serves the page at {@code /}, and streams the page's data as
+ * server-sent events at {@code GET /raft/events}. A {@link GroupObserver} actor produces that data.
  */
 public final class Dashboard extends AllDirectives {
   private static final AtomicLong OBSERVER_COUNT = new AtomicLong();
@@ -46,7 +47,9 @@ public final class Dashboard extends AllDirectives {
           "vendor-uplot.css",
           "vendor-uplot.js");
 
-  /** The maximum length of an event id. Longer ids are ignored. */
+  /**
+   * The maximum length of the event id in a {@code Last-Event-ID} header. A longer id is ignored.
+   */
   private static final int MAX_ID_CHARACTERS = 64;
 
   private static final StaticFiles CONTENT = new StaticFiles(Dashboard.class, FILES);
@@ -64,10 +67,13 @@ public final class Dashboard extends AllDirectives {
       RaftGroup group, boolean peerControls, PeerSettings raft, DashboardSettings settings) {}
 
   /**
-   * Creates the route. The page also needs {@code /kv} and the routes of {@code RaftManagement}.
+   * Creates the route, and starts the actor that observes the group. The page also requires the
+   * server to serve {@code /kv} and the routes of {@code RaftManagement}.
    *
-   * @param peerControls whether the server has {@code /demo/peers}, to stop and isolate peers
-   * @param label returns the label of a command, which is cut after 48 characters
+   * @param peerControls true if the server serves {@code /demo/peers}, through which the page can
+   *     stop and isolate peers
+   * @param label returns the text that the page shows for a command in the log, or empty to show no
+   *     text. The text is truncated after 48 characters
    */
   public static Route of(
       ActorSystem<?> system,
@@ -88,7 +94,10 @@ public final class Dashboard extends AllDirectives {
     return new Dashboard(observer, setup.settings()).route();
   }
 
-  /** Serves the scripts and styles under {@code /dashboard}, which other pages can use too. */
+  /**
+   * Returns a route that serves the dashboard's scripts and styles under {@code /dashboard}, so
+   * that other pages can use them too.
+   */
   public static Route files() {
     return Directives.path(
         PathMatchers.segment("dashboard").slash(PathMatchers.segment()),
@@ -105,8 +114,9 @@ public final class Dashboard extends AllDirectives {
   }
 
   /**
-   * Streams events, states and messages as server-sent events. A client that reconnects with {@code
-   * Last-Event-ID} first gets the events that it has missed, from the {@link EventHistory}.
+   * Streams the group's Raft events, peer states and message samples as server-sent events. A
+   * client that reconnects with a {@code Last-Event-ID} header first receives the Raft events that
+   * it has missed, as far as the {@link EventHistory} still has them.
    */
   private Route events(Optional<String> header) {
     var lastEventId = header.filter(id -> id.length() <= MAX_ID_CHARACTERS);

@@ -13,14 +13,18 @@ import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupMembers;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
-/** Creates the server-sent events that the dashboard sends to a browser page. */
+/**
+ * Creates the server-sent events that {@link GroupObserver} sends to the browser pages that show
+ * the dashboard. The data of each event is a JSON object.
+ */
 final class DashboardMessages {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   private DashboardMessages() {}
 
   /**
-   * The first message to a page: the group name, the features and the settings that the page needs.
+   * Creates the first message for a newly connected page. The message contains the group name,
+   * whether the page may stop and isolate peers, and the settings that the page needs.
    */
   static ServerSentEvent hello(
       String group, boolean peerControls, PeerSettings raft, DashboardSettings settings) {
@@ -38,14 +42,18 @@ final class DashboardMessages {
   }
 
   /**
-   * Tells the page how many updates it has missed, because its buffer was full or because the
-   * {@link EventHistory} no longer had the events when the page reconnected.
+   * Creates the message that tells a page how many updates it has missed. A page misses updates if
+   * its buffer is full, or if the {@link EventHistory} no longer has the events when the page
+   * reconnects.
    */
   static ServerSentEvent lost(long count) {
     return message("lost", JSON.objectNode().put("count", count));
   }
 
-  /** Tells the page that too many pages are open. */
+  /**
+   * Creates the message that rejects a page because the maximum number of pages is already
+   * connected.
+   */
   static ServerSentEvent tooManyPages() {
     return message("full", JSON.objectNode());
   }
@@ -63,6 +71,8 @@ final class DashboardMessages {
   }
 
   /**
+   * Converts a Raft event, such as a role change, to the JSON that the page displays.
+   *
    * @param epochMillis the time of the event, in milliseconds since 1970
    */
   static ObjectNode event(RaftEvent event, long epochMillis) {

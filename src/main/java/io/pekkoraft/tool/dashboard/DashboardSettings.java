@@ -3,16 +3,19 @@ package io.pekkoraft.tool.dashboard;
 import java.time.Duration;
 
 /**
- * The intervals and limits of the dashboard. Only tests use others than {@link #DEFAULT}.
+ * The intervals and limits of the dashboard. Only tests use values other than {@link #DEFAULT}.
  *
- * @param frameInterval the time between two frames, which update the peers' states
- * @param messagesInterval the time between two samples of messages
- * @param maxMessages the maximum number of messages of each kind in a sample
+ * @param frameInterval the time between two frames. A frame is an update with the states of all
+ *     peers
+ * @param messagesInterval the time between two updates with a sample of the messages that the peers
+ *     have exchanged
+ * @param maxMessages the maximum number of messages of each kind in one sample
  * @param logEntries the number of entries that are shown from the end of each log
- * @param maxPages the maximum number of browser pages that are connected at the same time
- * @param pageBuffer the number of updates that are buffered for each page
- * @param pageTimeout the time after which a page that reads nothing is disconnected
- * @param keptEvents the number of events that are kept for pages that connect later
+ * @param maxPages the maximum number of browser pages that can be connected at the same time
+ * @param pageBuffer the maximum number of updates that are buffered for each page
+ * @param pageTimeout the time after which a page that has stopped reading is disconnected
+ * @param keptEvents the number of recent Raft events that are kept for pages that connect or
+ *     reconnect later
  */
 record DashboardSettings(
     Duration frameInterval,

@@ -11,11 +11,15 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.serialization.Serialization;
 
-/** Creates the short labels of log entries on the dashboard. Not thread-safe. */
+/**
+ * Creates the short labels that the dashboard shows for log entries, such as "put greeting". A
+ * label is derived from the deserialized command and is cached by log position, because the same
+ * entries appear in many consecutive updates. This class is not thread-safe.
+ */
 final class EntryLabels {
   static final int MAX_CHARACTERS = 48;
 
-  /** Commands with more bytes than this are not deserialized and have no label. */
+  /** The maximum size of a command that is given a label. A larger command is not deserialized. */
   private static final int MAX_COMMAND_BYTES = 4096;
 
   private static final int MAX_CACHED_LABELS = 1024;
@@ -32,7 +36,10 @@ final class EntryLabels {
       };
 
   /**
-   * @param labelOf returns the label of a command; empty if it has none
+   * Creates an instance with an empty cache.
+   *
+   * @param labelOf returns the label of a deserialized command, or empty if the command has no
+   *     label
    */
   EntryLabels(Serialization serialization, Function<Object, Optional<String>> labelOf) {
     this.codec = new PekkoCommandCodec(serialization);
@@ -50,11 +57,15 @@ final class EntryLabels {
     try {
       return labelOf.apply(codec.decode(entry.payload())).map(EntryLabels::printable);
     } catch (RuntimeException e) {
-      return Optional.empty(); // Another version of the application may have written the command.
+      // Show no label, because another version of the application may have written the command.
+      return Optional.empty();
     }
   }
 
-  /** Escapes invisible characters, and cuts the text after {@link #MAX_CHARACTERS} characters. */
+  /**
+   * Escapes invisible characters, and truncates the text with an ellipsis after {@link
+   * #MAX_CHARACTERS} characters.
+   */
   static String printable(String text) {
     var line = PrintableText.line(text);
     return line.codePointCount(0, line.length()) > MAX_CHARACTERS

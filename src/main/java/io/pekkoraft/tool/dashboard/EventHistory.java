@@ -8,8 +8,9 @@ import java.util.OptionalInt;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
 /**
- * The most recent events of a group with their ids, so that a page that reconnects gets the events
- * that it has missed.
+ * Keeps the most recent Raft events of a group as server-sent events with consecutive ids. When a
+ * dashboard page reconnects, the browser sends the id of the last event that it received, and
+ * {@link GroupObserver} replays the later events from this history.
  */
 final class EventHistory {
   private final String idPrefix;
@@ -18,8 +19,10 @@ final class EventHistory {
   private long lastSequenceNumber;
 
   /**
-   * @param idPrefix the prefix of all event ids; distinguishes them from the ids of an earlier
-   *     process
+   * Creates an empty history.
+   *
+   * @param idPrefix the prefix of all event ids, which distinguishes them from the ids that an
+   *     earlier process has issued
    * @param capacity the maximum number of events that are kept
    */
   EventHistory(String idPrefix, int capacity) {
@@ -27,7 +30,10 @@ final class EventHistory {
     this.capacity = capacity;
   }
 
-  /** Adds an event with the next id. */
+  /**
+   * Adds an event with the given data and the next id, and returns that event. If the history is
+   * full, the oldest event is dropped.
+   */
   ServerSentEvent add(String data) {
     lastSequenceNumber++;
     var event =
@@ -46,12 +52,15 @@ final class EventHistory {
   /**
    * The events that follow the last event that a page has received.
    *
-   * @param events the following events that are still kept
-   * @param missed the number of following events that are no longer kept
+   * @param events the later events that are still in the history
+   * @param missed the number of later events that have already been dropped from the history
    */
   record Replay(List<ServerSentEvent> events, long missed) {}
 
-  /** The events after the one with this id; all kept events if the id is empty or unknown. */
+  /**
+   * Returns the events that follow the event with the given id. If the id is empty or was not
+   * issued by this history, all kept events are returned.
+   */
   Replay since(Optional<String> id) {
     var lastSeen =
         id.filter(known -> known.startsWith(idPrefix + "-"))

@@ -12,9 +12,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Isolates peers from the rest of their group: messages to and from an isolated peer are dropped.
- * All peers of the group must run in this actor system. Clients can still reach an isolated peer.
- * Intended for demos and tests. Thread-safe.
+ * An actor system extension that simulates a network partition for demos and tests, by dropping the
+ * Raft messages to and from an isolated peer. Clients can still reach an isolated peer. All peers
+ * of the group must run in this actor system. This class is thread-safe.
  */
 public final class FaultInjection implements Extension, MessageListeners.Listener {
   private static final ExtensionKey<FaultInjection> ID = new ExtensionKey<>(FaultInjection::new);

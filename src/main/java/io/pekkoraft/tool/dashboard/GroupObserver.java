@@ -29,13 +29,18 @@ import org.apache.pekko.stream.BoundedSourceQueue;
 import org.apache.pekko.stream.QueueOfferResult;
 
 /**
- * Observes a group for the browser pages that are connected to the dashboard. It requests the
- * peers' states and samples their messages only while a page is connected.
+ * The actor that observes a Raft group and sends updates to the browser pages that are connected to
+ * the {@link Dashboard}. There are three kinds of update: Raft events such as role changes,
+ * periodic frames with the states of all peers, and samples of the messages between the peers.
+ *
+ * <p>The actor polls the peers and samples their messages only while at least one page is
+ * connected. It always records the Raft events, so that a page that connects later can show the
+ * recent ones.
  */
 final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   /**
-   * How long to wait for a peer's status and log tail. If there is no reply in this time, the
-   * observer asks for the status alone.
+   * The time to wait for a peer's status together with its last log entries. If no reply arrives in
+   * this time, the observer requests only the status.
    */
   private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(1);
 
@@ -56,7 +61,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   /**
    * Connects a browser page, which receives its updates through {@code queue}.
    *
-   * @param lastEventId the id of the last event that the page has received
+   * @param lastEventId the id of the last event that the page received before it reconnected, or
+   *     empty for a new page
    */
   record ConnectPage(BoundedSourceQueue<List<ServerSentEvent>> queue, Optional<String> lastEventId)
       implements Message {}
@@ -108,7 +114,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   private Behavior<Message> onConnectPage(ConnectPage connect) {
     var page = new ConnectedPage(connect.queue());
     if (pages.size() >= settings.maxPages()) {
-      tellAll(ServerSentEvent.heartbeat()); // Removes the pages that have disconnected.
+      // Send a heartbeat to detect and remove the pages that have disconnected.
+      tellAll(ServerSentEvent.heartbeat());
     }
     if (pages.size() >= settings.maxPages()) {
       page.tell(DashboardMessages.tooManyPages());
@@ -131,7 +138,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
 
   private void startObserving() {
     observedPeers.clear();
-    // Discards the samples and latencies from the last time that a page was connected.
+    // Discard the samples and latencies that are left over from the last time that a page was
+    // connected.
     messageSampler.takeSamples();
     messageSampler.takeLatencies();
     MessageListeners.get(getContext().getSystem()).add(messageSampler);
@@ -145,8 +153,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   /**
-   * Sends an event to all pages and removes the pages that have disconnected. Stops observing when
-   * it removes the last page.
+   * Sends an event to all pages, and removes the pages that have disconnected. When the last page
+   * is removed, polling and sampling stop.
    */
   private void tellAll(ServerSentEvent event) {
     var before = pages.size();
@@ -177,15 +185,17 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   /**
-   * Asks the peers for their states. If a peer has not answered the previous poll, the known states
-   * are published first, so that a slow peer does not delay the pages.
+   * Requests the state of each peer that has no poll in flight. If any peer has not answered the
+   * previous poll, the known states are published first, so that one slow peer does not delay the
+   * updates of the pages.
    */
   private Behavior<Message> onPoll() {
     if (!pendingPolls.isEmpty()) {
       publishState();
     }
     var peers = admin.peers();
-    observedPeers.keySet().retainAll(peers); // A replica may have moved away.
+    // Forget former peers, such as a replica that has moved to another node.
+    observedPeers.keySet().retainAll(peers);
     for (var peer : peers) {
       if (pendingPolls.add(peer)) {
         getContext()
@@ -232,8 +242,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   /**
-   * A connected page. Updates that do not fit into its buffer are dropped; the next update that
-   * fits tells the page how many were dropped.
+   * A browser page that is connected to the dashboard. An update that does not fit into the page's
+   * buffer is dropped, and the next update that fits tells the page how many updates were dropped.
    */
   static final class ConnectedPage {
     private final BoundedSourceQueue<List<ServerSentEvent>> queue;
@@ -244,9 +254,9 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
     }
 
     /**
-     * Sends an event to the page, or drops the event if the buffer is full.
+     * Sends an event to the page, or drops the event if the page's buffer is full.
      *
-     * @return false when the page has disconnected
+     * @return false if the page has disconnected
      */
     boolean tell(ServerSentEvent event) {
       return tell(
@@ -255,7 +265,10 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
               : List.of(DashboardMessages.lost(droppedUpdates), event));
     }
 
-    /** Sends several events as one update, which takes only one slot in the buffer. */
+    /**
+     * Sends several events as one update, which occupies only one slot in the buffer. Returns false
+     * if the page has disconnected.
+     */
     private boolean tell(List<ServerSentEvent> events) {
       var result = queue.offer(events);
       droppedUpdates = result.isEnqueued() ? 0 : droppedUpdates + 1;

@@ -21,13 +21,14 @@ import java.util.Set;
 import java.util.SortedSet;
 
 /**
- * One frame of the dashboard: the states of the peers of a group, as JSON. Times are in
- * milliseconds, except for the latencies of batches, which are in microseconds.
+ * One frame of the dashboard: a periodic update with the states of all peers of a group, which is
+ * sent to the page as JSON. Times are in milliseconds, except for the batch latencies, which are in
+ * microseconds.
  *
  * @param timestampMillis the time of this frame, in milliseconds since 1970
- * @param isolated the peers that fault injection has disconnected from the others
- * @param batchLatencies the latencies of the batches of entries that were applied since the
- *     previous frame
+ * @param isolated the peers that {@link FaultInjection} has disconnected from the other peers
+ * @param batchLatencies the latencies of the batches of log entries that the leader has applied
+ *     since the previous frame
  */
 record GroupStateJson(
     String group,
@@ -113,8 +114,8 @@ record GroupStateJson(
   }
 
   /**
-   * Adds the log tail of a peer to {@code entries}. An entry that several peers have is added only
-   * once.
+   * Adds the last log entries of a peer to {@code entries}. An entry that several peers have is
+   * added only once.
    */
   private static void addEntries(
       ArrayNode entries, PeerDetails details, EntryLabels labels, Set<LogPosition> addedPositions) {
@@ -154,8 +155,9 @@ record GroupStateJson(
   /**
    * The result of polling one peer.
    *
-   * @param status empty when the peer does not answer
-   * @param details the peer's status and log tail; present only for a peer in this actor system
+   * @param status the peer's status, or empty if the peer did not respond
+   * @param details the peer's status together with its last log entries. Present only if the peer
+   *     runs in this actor system and responded in time
    */
   record ObservedPeer(PeerId peer, Optional<RaftStatus> status, Optional<PeerDetails> details) {
     static ObservedPeer of(PeerId peer, PeerDetails details) {

@@ -24,10 +24,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Samples the messages that the peers of a group send, and counts all of them. Between two calls of
- * {@link #takeSamples}, it keeps a limited number of messages of each kind. The sampler also
- * records the latency of each batch of entries, from the start of its replication until the leader
- * has applied it. Thread-safe; its memory usage is bounded.
+ * Samples the messages that the peers of a group send, so that the dashboard can animate them. The
+ * sampler counts all messages, but keeps only a limited number of each kind between two calls of
+ * {@link #takeSamples}.
+ *
+ * <p>The sampler also records the latency of each batch of log entries, from the start of its
+ * replication until the leader has applied it. This class is thread-safe, and its memory usage is
+ * bounded.
  */
 final class MessageSampler implements MessageListeners.Listener {
   private static final int MAX_LATENCIES = 1024;
@@ -41,8 +44,10 @@ final class MessageSampler implements MessageListeners.Listener {
   private final AtomicIntegerArray latencyMicros = new AtomicIntegerArray(MAX_LATENCIES);
 
   /**
-   * @param maxSamplesPerKind the maximum number of messages of each kind that are sampled between
-   *     two calls of {@link #takeSamples}
+   * Creates a sampler for the group with the given name.
+   *
+   * @param maxSamplesPerKind the maximum number of messages of each kind that are kept between two
+   *     calls of {@link #takeSamples}
    */
   MessageSampler(String group, int maxSamplesPerKind) {
     this.group = group;
@@ -68,11 +73,17 @@ final class MessageSampler implements MessageListeners.Listener {
   }
 
   /**
-   * @param total the number of messages of all kinds, sampled or not
+   * The messages that were sampled between two calls of {@link #takeSamples}.
+   *
+   * @param total the number of messages of all kinds that were sent in that time, including those
+   *     that were not sampled
    */
   record Samples(List<MessageSample> messageSamples, int total) {}
 
-  /** Returns and removes the samples since the last call. */
+  /**
+   * Returns the samples that have been collected since the previous call, and resets the samples
+   * and the counts.
+   */
   Samples takeSamples() {
     var messageSamples = new ArrayList<MessageSample>();
     for (var messageSample = samples.poll();
@@ -88,14 +99,18 @@ final class MessageSampler implements MessageListeners.Listener {
   }
 
   /**
-   * The latencies of batches of entries, from the start of replication until they were applied.
+   * A summary of the latencies of batches of log entries, each measured from the start of
+   * replication until the leader has applied the batch.
    *
-   * @param batches the number of batches; only the first 1024 count towards {@code medianMicros}
-   *     and {@code p99Micros}
+   * @param batches the number of batches. Only the first 1024 batches are included in {@code
+   *     medianMicros} and {@code p99Micros}
    */
   record BatchLatencies(int batches, int medianMicros, int p99Micros) {}
 
-  /** Returns and removes the latencies since the last call. */
+  /**
+   * Returns a summary of the latencies that have been recorded since the previous call, and resets
+   * them.
+   */
   BatchLatencies takeLatencies() {
     var count = batches.getAndSet(0);
     var latencies = new int[Math.min(count, MAX_LATENCIES)];
@@ -155,8 +170,10 @@ final class MessageSampler implements MessageListeners.Listener {
     }
 
     /**
-     * @param lost whether fault injection drops the message, because its sender or receiver is
-     *     isolated
+     * Converts the message to the JSON from which the page draws it.
+     *
+     * @param lost true if {@link FaultInjection} drops the message because its sender or receiver
+     *     is isolated
      */
     ObjectNode json(boolean lost) {
       var json =

@@ -11,14 +11,23 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.stream.BackpressureTimeoutException;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** Long-lived streams of server-sent events. */
+/**
+ * Methods for serving long-lived streams of server-sent events, which the dashboard and the HTTP
+ * routes of the demos share.
+ */
 public final class ServerSentEvents {
-  /** Shorter than the usual idle timeouts of servers and proxies. */
+  /**
+   * The idle time after which a heartbeat is sent. It is shorter than the usual idle timeouts of
+   * servers and proxies, so that they keep the connection open.
+   */
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
 
   private ServerSentEvents() {}
 
-  /** Responds with the events, and asks proxies neither to cache nor to buffer them. */
+  /**
+   * Returns a route that responds with the stream of events. The response headers ask proxies
+   * neither to cache nor to buffer the stream.
+   */
   public static Route route(Source<ServerSentEvent, NotUsed> events) {
     return Directives.respondWithHeaders(
         List.of(
@@ -28,10 +37,11 @@ public final class ServerSentEvents {
   }
 
   /**
-   * Adds heartbeats while there are no events, and ends the stream when the client has stopped
-   * reading. Otherwise the connection of a suspended browser could stay open forever.
+   * Adds heartbeats to a stream while it has no events, and completes the stream when the client
+   * has stopped reading. Otherwise the connection of a suspended browser could stay open forever.
    *
-   * @param timeout how long an event may wait for the client before the stream ends
+   * @param timeout the maximum time that an event may wait for the client before the stream is
+   *     completed
    */
   public static <M> Source<ServerSentEvent, M> live(
       Source<ServerSentEvent, M> events, Duration timeout) {

@@ -12,12 +12,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Simulated customers, who buy up to 20 seats a second. A customer who chooses the seat of an
- * earlier one has that sale cancelled and chooses again, so the shows stay about half full. They
- * leave row A, and the seats that people have bought, alone.
+ * Generates load for the ticket office demo, by simulating customers who buy up to 20 random seats
+ * per second.
+ *
+ * <p>If a customer chooses a seat that another simulated customer has bought, the earlier sale is
+ * cancelled and the customer chooses again, so the shows stay about half full. Simulated customers
+ * never buy a seat in row A, and never cancel a sale that a real user has made.
  */
 final class Customers {
-  /** Pekko's hash function puts each of these names into another one of the demo's nine shards. */
+  /**
+   * The names of the shows. They were chosen so that Pekko's hash function assigns each show to a
+   * different one of the demo's nine shards.
+   */
   static final List<String> SHOWS =
       List.of(
           "hamlet",
@@ -38,7 +44,10 @@ final class Customers {
 
   private Customers() {}
 
-  /** Sends customers to one show after the other, until the actor system terminates. */
+  /**
+   * Starts to send customers to each show in turn. The customers keep arriving until the actor
+   * system terminates.
+   */
   static void start(ActorSystem<?> system, Shows shows) {
     Source.tick(Duration.ZERO, INTERVAL, Done.done())
         .zipWith(Source.cycle(SHOWS::iterator), (tick, show) -> show)
@@ -50,7 +59,8 @@ final class Customers {
     var seat =
         ROWS.charAt(random.nextInt(ROWS.length()))
             + String.valueOf(1 + random.nextInt(SEATS_PER_ROW));
-    // The name lets an audit tell this sale from the other sales of the seat.
+    // Use a random customer name, so that the comparison of confirmed sales with the journal can
+    // distinguish this sale from other sales of the same seat.
     var customer = NAME_PREFIX + Integer.toHexString(random.nextInt());
     shows
         .<Reply>ask(show, replyTo -> new Buy(seat, customer, replyTo), TIMEOUT)

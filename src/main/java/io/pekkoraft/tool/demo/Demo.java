@@ -14,8 +14,9 @@ import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Three peers of a key-value store in one process, each with its own journal, and an HTTP server.
- * The settings are in {@code application.conf}.
+ * The key-value demo, which the {@code demo} command starts. It runs three peers of a replicated
+ * key-value store in one process, each with its own journal, and an HTTP server with the store's
+ * API and the dashboard. The settings are in {@code application.conf}.
  */
 public final class Demo {
   static final String GROUP = "kv";
@@ -41,7 +42,10 @@ public final class Demo {
 
   private Demo() {}
 
-  /** Starts the demo, and returns when it accepts requests. It runs until the process ends. */
+  /**
+   * Starts the demo, and returns when the demo accepts requests. The demo keeps running until the
+   * process exits.
+   */
   public static void start(Config config) {
     var system = ActorSystem.create(Behaviors.empty(), "demo", config);
     var launcher = Launcher.ofDemo(system);
@@ -55,7 +59,7 @@ public final class Demo {
         });
   }
 
-  /** The peers of {@code group} must all run in {@code system}. */
+  /** Returns all HTTP routes of the demo. All peers of {@code group} must run in {@code system}. */
   static Route route(ActorSystem<?> system, RaftGroup group) {
     return Directives.concat(
         KeyValueRoute.of(group),

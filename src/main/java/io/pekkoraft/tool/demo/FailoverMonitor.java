@@ -16,8 +16,12 @@ import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Kills nodes of the ticket office, and follows the {@link FailoverTimeline} after the latest kill.
- * When all shows sell again, it checks that the journal has each confirmed sale. Thread-safe.
+ * Kills a node of the ticket office demo on request, and records the cluster's recovery from the
+ * most recent kill in a {@link FailoverTimeline}, which the demo's web page displays.
+ *
+ * <p>When all shows sell seats again, the monitor runs an audit: it checks that the journal
+ * contains the confirmed sales that the {@link SalesLedger} has recorded. This class is
+ * thread-safe.
  */
 final class FailoverMonitor {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -28,10 +32,11 @@ final class FailoverMonitor {
   private Optional<FailoverTimeline> latest = Optional.empty();
 
   /**
-   * All that the page shows of the cluster.
+   * Everything that the demo's web page shows about the cluster.
    *
-   * @param at the time in milliseconds since 1970
-   * @param confirmed the number of confirmed sales since the demo has started
+   * @param at the time of this state, in milliseconds since 1970
+   * @param confirmed the number of confirmed sales since the demo started
+   * @param failover the recovery from the most recent kill, or empty if no node has been killed yet
    */
   record State(
       long at,
@@ -41,7 +46,10 @@ final class FailoverMonitor {
       Optional<FailoverTimeline.Report> failover) {}
 
   /**
-   * @param system an actor system that is not one of the nodes
+   * Creates a monitor for the given nodes.
+   *
+   * @param system the actor system on which the monitor polls the nodes. It must not belong to one
+   *     of the nodes, which may be killed
    */
   FailoverMonitor(ActorSystem<?> system, TicketOfficeNodes nodes, SalesLedger ledger) {
     this.system = system;
@@ -66,7 +74,7 @@ final class FailoverMonitor {
     Source.tick(POLL_INTERVAL, POLL_INTERVAL, failover)
         .takeWhile(this::isInProgress)
         .filter(it -> observe(failover, member))
-        // The next tick repeats an audit that has failed.
+        // Ignore a failed audit, because the next tick retries it.
         .mapAsync(1, it -> audit(failover).exceptionally(failure -> Done.done()))
         .run(system);
   }
@@ -75,7 +83,10 @@ final class FailoverMonitor {
     return latest.equals(Optional.of(failover)) && !failover.hasReached(Step.AUDITED);
   }
 
-  /** Records the completed steps, and returns whether only the audit remains. */
+  /**
+   * Records the steps of the failover that have been completed, and returns true if only the audit
+   * of the sales remains.
+   */
   private synchronized boolean observe(FailoverTimeline failover, UniqueAddress killed) {
     var now = System.currentTimeMillis();
     failover.observe(nodes.observedNodes(), now);
@@ -89,7 +100,7 @@ final class FailoverMonitor {
   }
 
   private CompletionStage<Done> audit(FailoverTimeline failover) {
-    // The query runs on the node, so that it fails if the node stops.
+    // Run the query in the node's own actor system, so that the query fails if that node stops.
     return CompletionStages.mapIfPresent(
             nodes.available().stream().findFirst(),
             node -> ledger.audit(node.sales()::storedEvents, node.system()))

@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Records when the cluster takes each step of its recovery from the kill of a node. Times are
- * milliseconds since 1970. Not thread-safe.
+ * Records when the ticket office demo's cluster completes each {@link Step} of its recovery after a
+ * node has been killed. {@link FailoverMonitor} updates the timeline, and the demo's web page
+ * displays it. Points in time are in milliseconds since 1970. This class is not thread-safe.
  */
 final class FailoverTimeline {
   private final ObservedNode killed;
@@ -24,27 +25,34 @@ final class FailoverTimeline {
   private Optional<Audit> audit = Optional.empty();
 
   enum Step {
-    /** The group has a quorum and a leader. */
+    /** A majority of the nodes is running, and one of these nodes is the Raft leader. */
     LEADER,
     /** Pekko Cluster has removed the killed member. */
     REMOVED,
-    /** All shards of the killed node run again. */
+    /** All shards that ran on the killed node are running again. */
     SHARDS,
-    /** Each show has sold a seat again. */
+    /** Each show has sold a seat that was requested after the kill. */
     SELLING,
-    /** The journal was compared with the confirmed sales. */
+    /** The journal has been compared with the sales that were confirmed to customers. */
     AUDITED
   }
 
   /**
-   * @param elected false if the node has led since before the kill
+   * The node that is the Raft leader after the kill.
+   *
+   * @param elected true if the node was elected after the kill, or false if it was already the
+   *     leader before
    */
   record Leader(String id, long term, boolean elected) {}
 
   /**
-   * @param killed the node as it was before the kill
-   * @param steps the milliseconds from the kill to each completed step
-   * @param movedShards the new node of each shard that runs again
+   * The current state of the timeline, in the form that is sent to the demo's web page.
+   *
+   * @param killed the state of the killed node just before the kill
+   * @param steps for each completed step, the number of milliseconds from the kill until its
+   *     completion
+   * @param movedShards for each shard of the killed node that is running again, the id of its new
+   *     node
    */
   record Report(
       ObservedNode killed,
@@ -73,7 +81,8 @@ final class FailoverTimeline {
 
   void observe(List<ObservedNode> nodes, long now) {
     var running = nodes.stream().filter(node -> node.state() == Phase.UP).toList();
-    // A leader that has lost its quorum keeps its role for an election timeout.
+    // Require a majority of running nodes, because a leader that has lost its quorum keeps its role
+    // for an election timeout.
     if (leader.isEmpty() && running.size() > nodes.size() / 2) {
       running.stream().filter(ObservedNode::leads).findFirst().ifPresent(this::onLeader);
     }

@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Waits until the host name of a node can be resolved. On Kubernetes a pod may start before its
- * name is in the DNS.
+ * Waits at startup until the host name of a node can be resolved. On Kubernetes, a pod may start
+ * before its name has been added to the DNS, and the node could then not listen on that name.
  */
 final class HostNameCheck {
   static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -37,8 +37,10 @@ final class HostNameCheck {
   }
 
   /**
-   * @throws IllegalStateException when {@code host} does not resolve within {@link #TIMEOUT}, or
-   *     the wait is interrupted
+   * Blocks until {@code host} can be resolved, retrying once per second.
+   *
+   * @throws IllegalStateException if {@code host} cannot be resolved within {@link #TIMEOUT}, or if
+   *     the thread is interrupted
    */
   void await(String host) {
     for (var remaining = TIMEOUT; ; remaining = remaining.minus(RETRY_INTERVAL)) {

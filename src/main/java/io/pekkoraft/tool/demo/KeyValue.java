@@ -15,14 +15,24 @@ import java.util.Optional;
 import org.pcollections.TreePMap;
 
 /**
- * A replicated map of strings. Each command returns the value that its key had before, and
- * publishes its {@link Change}. A key with a time to live has a timer of the same name.
+ * The state machine of the key-value demo: a replicated map from strings to strings. Each command
+ * returns the value that its key had before the command. A command that writes or removes a key
+ * also publishes a {@link Change} to the subscribers that watch the store.
+ *
+ * <p>A key with a time to live has a replicated timer whose name is the key. When the timer fires,
+ * an {@link Expire} command removes the key.
  */
 public final class KeyValue extends StateMachine<KeyValue.State> {
-  /** The length of the longest key that can be the name of a timer. */
+  /**
+   * The maximum length of a key that has a time to live. The key is used as the name of a timer,
+   * and timer names are limited to this length.
+   */
   static final int MAX_EXPIRING_KEY_LENGTH = 1024;
 
-  /** Longer values are not published, because a few would fill the buffer of all watches. */
+  /**
+   * The maximum length of a value that is included in a published {@link Change}. Longer values are
+   * omitted, because a few of them would fill the buffer that all watches share.
+   */
   static final int MAX_PUBLISHED_LENGTH = 64 * 1024;
 
   static final int KEYS_PER_PAGE = 1000;
@@ -30,34 +40,49 @@ public final class KeyValue extends StateMachine<KeyValue.State> {
   /**
    * Sets the value of a key.
    *
-   * @param ttl the time after which the key is deleted, unless it is written again; empty for never
+   * @param ttl the time after which the key is deleted unless it is written again, or empty if the
+   *     key does not expire
    */
   public record Put(String key, String value, Optional<Duration> ttl)
       implements Command<Value>, CborSerializable {
-    /** Sets a value that does not expire. */
+    /** Creates a command that sets a value that does not expire. */
     public Put(String key, String value) {
       this(key, value, Optional.empty());
     }
   }
 
-  /** Like {@link Put}, but only if the key's current value is {@code expected}. */
+  /**
+   * Sets the value of a key like {@link Put}, but only if the key's current value is {@code
+   * expected}.
+   */
   public record CompareAndSet(String key, String expected, String value, Optional<Duration> ttl)
       implements Command<Value>, CborSerializable {}
 
-  /** Deletes a key; if {@code expected} is present, only if the key has that value. */
+  /**
+   * Deletes a key. If {@code expected} is present, the key is deleted only if it has that value.
+   */
   public record Delete(String key, Optional<String> expected)
       implements Command<Value>, CborSerializable {}
 
-  /** The command of a key's timer. */
+  /**
+   * Deletes a key whose time to live has passed. This is the command that the key's timer submits.
+   */
   public record Expire(String key) implements Command<Value>, CborSerializable {}
 
   /** Reads the value of a key. */
   public record Get(String key) implements Query<Value>, CborSerializable {}
 
-  /** Lists the keys that begin with {@code prefix}, in order, from the key {@code from} on. */
+  /**
+   * Lists one page of the keys that begin with {@code prefix}, in ascending order, starting at the
+   * key {@code from} (inclusive).
+   */
   public record ListKeys(String prefix, String from) implements Query<Keys>, CborSerializable {}
 
-  /** The value of a key; empty if the key does not exist. */
+  /**
+   * The value of a key, as commands and {@link Get} return it.
+   *
+   * @param text the value, or empty if the key does not exist
+   */
   public record Value(Optional<String> text) implements CborSerializable {
     boolean is(String expected) {
       return text.equals(Optional.of(expected));
@@ -65,16 +90,17 @@ public final class KeyValue extends StateMachine<KeyValue.State> {
   }
 
   /**
-   * A page of keys.
+   * One page of the keys that {@link ListKeys} has found.
    *
-   * @param next the first key of the next page; empty on the last page
+   * @param next the first key of the next page, or empty if this is the last page
    */
   public record Keys(List<String> keys, Optional<String> next) implements CborSerializable {}
 
   /**
-   * A change of a key.
+   * The notification that is published when a key is written, is deleted or expires.
    *
-   * @param value the new value; empty if there is none, or it is too long to be published
+   * @param value the new value, or empty if the key was removed or the value is longer than {@code
+   *     MAX_PUBLISHED_LENGTH}
    */
   public record Change(Kind kind, String key, Optional<String> value) implements CborSerializable {
     /** What has happened to the key. */
@@ -85,7 +111,10 @@ public final class KeyValue extends StateMachine<KeyValue.State> {
     }
   }
 
-  /** The values by key. Successive states share most of their tree, so a write copies little. */
+  /**
+   * The state of the store, which maps each key to its value. The map is an immutable tree that
+   * shares most of its nodes with the previous state, so a write does not copy the whole map.
+   */
   public record State(Map<String, String> values) implements CborSerializable {
     public State {
       values = values instanceof TreePMap ? values : TreePMap.from(values);
@@ -169,7 +198,10 @@ public final class KeyValue extends StateMachine<KeyValue.State> {
         keys.stream().limit(KEYS_PER_PAGE).toList(), keys.stream().skip(KEYS_PER_PAGE).findFirst());
   }
 
-  /** The label of a command on the dashboard. It shows the key, never the value. */
+  /**
+   * Returns the label that the dashboard shows for a command in the log. The label contains the
+   * key, but never the value.
+   */
   static Optional<String> label(Object command) {
     if (command instanceof Put put) {
       return Optional.of("put " + put.key() + lifetime(put.ttl()));

@@ -31,21 +31,24 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The HTTP API of the key-value store. Reads are linearizable.
+ * The HTTP API of the key-value demo (see {@link KeyValue}). Reads are linearizable.
  *
  * <ul>
- *   <li>{@code GET}, {@code PUT} and {@code DELETE} on {@code /kv/{key}}. With {@code
- *       ?expected=VALUE}, a write takes place only if the key has that value. With {@code
- *       ?ttl=30s}, a key expires.
+ *   <li>{@code GET}, {@code PUT} and {@code DELETE} on {@code /kv/{key}} read, write and delete a
+ *       key. With {@code ?expected=VALUE}, a write or deletion takes place only if the key has that
+ *       value. With {@code ?ttl=30s}, the written key expires after that time.
  *   <li>{@code GET /keys?prefix=P} lists keys.
- *   <li>{@code GET /watch} streams changes; see {@link WatchRoute}.
+ *   <li>{@code GET /watch} streams changes (see {@link WatchRoute}).
  * </ul>
  */
 public final class KeyValueRoute extends AllDirectives {
   /** The maximum size of a value, and therefore of a request body. */
   public static final int MAX_VALUE_BYTES = 1024 * 1024;
 
-  /** Has the log index of the state that was read, after which a watch can begin. */
+  /**
+   * The response header that contains the log index of the state that was read. A client can start
+   * a watch after that index to receive the later changes.
+   */
   private static final String INDEX_HEADER = "Raft-Index";
 
   private static final Pattern TTL = Pattern.compile("([1-9]\\d{0,8})(ms|s|m|h|d)");
@@ -57,7 +60,11 @@ public final class KeyValueRoute extends AllDirectives {
     this.group = group;
   }
 
-  /** Creates the route for a group of {@link KeyValue}. It must be bound by {@code RaftHttp}. */
+  /**
+   * Creates the route for a group that runs the {@link KeyValue} state machine. The route must be
+   * bound with {@code RaftHttp}, because it expects each request body to have been read into
+   * memory.
+   */
   public static Route of(RaftGroup group) {
     return new KeyValueRoute(group).route();
   }
@@ -106,7 +113,7 @@ public final class KeyValueRoute extends AllDirectives {
   }
 
   private CompletionStage<HttpResponse> write(String key, HttpRequest request) {
-    // RaftHttp has read the whole body into memory.
+    // The entity is strict, because RaftHttp has read the whole body into memory.
     var value = text(((HttpEntity.Strict) request.entity()).getData().utf8String());
     var parameters = parameters(request, "expected", "ttl");
     var expected = expectedValue(request, parameters);
@@ -147,7 +154,11 @@ public final class KeyValueRoute extends AllDirectives {
         .response();
   }
 
-  /** Refuses other parameters, because a request that ignored them would do something else. */
+  /**
+   * Returns the query parameters of a request, and rejects the request if it has a parameter that
+   * is not allowed. Ignoring an unknown parameter, such as a misspelled {@code expected}, would
+   * execute a different request than the client intended.
+   */
   static Map<String, String> parameters(HttpRequest request, String... allowed) {
     var parameters = request.getUri().query().toMap();
     if (!Set.of(allowed).containsAll(parameters.keySet())) {
@@ -156,7 +167,11 @@ public final class KeyValueRoute extends AllDirectives {
     return parameters;
   }
 
-  /** Refuses other conditions, because a write that ignored them would overwrite the value. */
+  /**
+   * Returns the value of the {@code expected} parameter, if present. A request with an {@code
+   * If-Match} or {@code If-None-Match} header is rejected, because ignoring the header would turn a
+   * conditional write into an unconditional write.
+   */
   private static Optional<String> expectedValue(
       HttpRequest request, Map<String, String> parameters) {
     if (request.getHeader("If-Match").isPresent()
@@ -197,7 +212,11 @@ public final class KeyValueRoute extends AllDirectives {
     return new ProblemException(StatusCodes.BAD_REQUEST, detail);
   }
 
-  /** Decoding has replaced invalid UTF-8 with U+FFFD, so the original bytes would be lost. */
+  /**
+   * Returns a decoded key or value unchanged, or rejects the request if the text contains U+FFFD.
+   * Decoding replaces invalid UTF-8 with that character, so storing the text would silently lose
+   * the original bytes.
+   */
   private static String text(String decoded) {
     if (decoded.indexOf('\uFFFD') >= 0) {
       throw badRequest("Keys and values must be UTF-8 text without U+FFFD.");

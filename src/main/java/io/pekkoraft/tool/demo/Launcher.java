@@ -18,7 +18,11 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** The steps that start each demo and node: its application, its HTTP server, and its banner. */
+/**
+ * Performs the startup steps that the {@code demo} and {@code node} commands have in common. It
+ * starts the application, binds the HTTP server, and prints the banner, which is the introductory
+ * text with the server's URLs.
+ */
 final class Launcher {
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(3);
   private static final int STOP_TIMEOUT_SECONDS = 120;
@@ -29,14 +33,18 @@ final class Launcher {
   private final RaftEventPrinter printer = new RaftEventPrinter(System.out::println);
 
   /**
-   * An application that has started.
+   * An application that has started, with the HTTP route to serve for it.
    *
-   * @param banner what the process prints first, in which <code>{url}</code> stands for its own
+   * @param banner the text that the process prints first. The placeholder <code>{url}</code> is
+   *     replaced with the URL of the HTTP server
    */
   record Running(Route route, String banner) {}
 
   /**
-   * @param httpOptions the options that set {@code http}, for an error message
+   * Creates a launcher whose HTTP server will listen on the address {@code http}.
+   *
+   * @param httpOptions the names of the command-line options that set the address, for the error
+   *     message if the server cannot listen on it
    */
   Launcher(ActorSystem<?> system, HostPort http, String httpOptions) {
     this.system = system;
@@ -44,19 +52,28 @@ final class Launcher {
     this.httpOptions = httpOptions;
   }
 
-  /** For a demo, whose address is in {@code pekko-raft.demo}. */
+  /**
+   * Creates the launcher for a demo, whose HTTP address is configured in {@code pekko-raft.demo}.
+   */
   static Launcher ofDemo(ActorSystem<?> system) {
     var demo = system.settings().config().getConfig("pekko-raft.demo");
     var http = new HostPort(demo.getString("host"), demo.getInt("port"));
     return new Launcher(system, http, "--host or --port (PEKKO_RAFT_HOST, PEKKO_RAFT_PORT)");
   }
 
-  /** Prints these events of the peers after the banner. */
+  /**
+   * Subscribes to the Raft events of the peers, and prints them on the console. Events that occur
+   * during startup are printed after the banner.
+   *
+   * @param toLine returns the line to print for an event, or empty to omit the event
+   */
   void printEvents(Function<RaftEvent, Optional<String>> toLine) {
     printer.subscribe(system, toLine);
   }
 
-  /** The task runs at shutdown, after the HTTP server has stopped. */
+  /**
+   * Registers a task that runs during the coordinated shutdown, after the HTTP server has stopped.
+   */
   void onStop(Supplier<CompletionStage<Done>> task) {
     CoordinatedShutdown.get(system)
         .addTask(CoordinatedShutdown.PhaseServiceStop(), "stop-application", task);
@@ -69,10 +86,11 @@ final class Launcher {
   }
 
   /**
-   * Starts the HTTP server last, so that the application exists when the first request arrives.
-   * After a failure, the actor system is terminated.
+   * Starts the application, binds the HTTP server, and prints the banner. The server is bound after
+   * the application has started, so that the application exists when the first request arrives. If
+   * a step fails, the actor system is terminated and the exception is rethrown.
    *
-   * @return the port of the server
+   * @return the port on which the server listens
    */
   int start(Supplier<Running> application) {
     try {
@@ -118,7 +136,10 @@ final class Launcher {
     }
   }
 
-  /** Why a port can't be used: the message of the root cause, without the address before it. */
+  /**
+   * Returns the reason why a port cannot be bound: the message of the root cause, without the
+   * bracketed address at its beginning.
+   */
   static String reason(Throwable failure) {
     return ExceptionCauses.reasonOf(ExceptionCauses.root(failure)).replaceFirst("^\\[.*?\\] ", "");
   }

@@ -6,15 +6,20 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
-/** Disconnects the network of an actor system. */
+/**
+ * Disconnects an actor system from the other nodes of its cluster. The ticket office demo uses this
+ * class to imitate a killed process: a node is disconnected before it terminates, so that it cannot
+ * notify the other nodes.
+ */
 @SuppressWarnings(
     "deprecation") // ThrottlerTransportAdapter belongs to the deprecated classic remoting.
 public final class NetworkPartition {
   private NetworkPartition() {}
 
   /**
-   * Drops all messages to and from the other nodes. This needs {@code
-   * pekko.remote.artery.advanced.test-mode}, Pekko's own setting for such tests.
+   * Drops all remoting messages between {@code system} and the other nodes. This requires {@code
+   * pekko.remote.artery.advanced.test-mode}, which is Pekko's own setting for such tests, to be
+   * enabled.
    *
    * @param others the addresses of the other nodes
    */
@@ -29,8 +34,8 @@ public final class NetworkPartition {
   }
 
   /**
-   * Returns {@code Direction.Both} by reflection, because Java code can't name this nested Scala
-   * object.
+   * Returns {@code Direction.Both}. The object is looked up by reflection, because Java code cannot
+   * refer to this nested Scala object.
    */
   private static ThrottlerTransportAdapter.Direction bothDirections() {
     try {

@@ -10,17 +10,19 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The command-line arguments of {@code pekko-raft node}.
+ * The command-line arguments of {@code pekko-raft node}, which runs one node of a demo application
+ * in its own process (see {@link NodeProcess}). The application is either a replicated key-value
+ * store or the ticket office, which sells seats with Pekko Cluster Sharding.
  *
- * @param id the id of the peer on this node
- * @param cluster the address of each node for messages between nodes, by peer id. It must contain
- *     {@code id}. With {@code sharding}, the addresses are the seed nodes of the Pekko Cluster, so
- *     they must have the same order on all nodes
- * @param http the address for clients
- * @param data the data directory
+ * @param id the id of the Raft peer on this node. The ticket office uses the id as the node's name
+ * @param cluster the address at which each node receives messages from the other nodes, by id. The
+ *     map must contain {@code id}. With {@code sharding}, the addresses are the seed nodes of the
+ *     Pekko Cluster, so they must have the same order on all nodes
+ * @param http the address on which the node accepts HTTP requests from clients
+ * @param data the directory in which the node stores its data
  * @param config an optional configuration file
- * @param joins whether this node is added to an existing group
- * @param sharding whether to run the ticket office instead of the key-value store
+ * @param joins true if this node is being added to an existing Raft group of the key-value store
+ * @param sharding true to run the ticket office instead of the key-value store
  */
 public record NodeArguments(
     PeerId id,
@@ -30,17 +32,20 @@ public record NodeArguments(
     Optional<Path> config,
     boolean joins,
     boolean sharding) {
-  /** A network address. */
   public record HostPort(String host, int port) {
-    /** A host name or an IP address, with or without brackets. */
+    /**
+     * Matches a host name or an IP address. An IPv6 address may be written with or without
+     * brackets.
+     */
     private static final Pattern HOST = Pattern.compile("[\\p{L}\\p{N}._:%\\[\\]-]+");
 
     /**
-     * Parses {@code host:port}.
+     * Parses an address of the form {@code host:port}.
      *
-     * @param option the name of the option, for the error message
+     * @param option the name of the command-line option that supplied the text, for the error
+     *     message
      * @param lowestPort the lowest valid port: 1, or 0 to also allow "any free port"
-     * @throws IllegalArgumentException when the text is invalid
+     * @throws IllegalArgumentException if the text is not a valid address
      */
     public static HostPort parse(String option, String text, int lowestPort) {
       var colon = text.lastIndexOf(':');
@@ -51,7 +56,7 @@ public record NodeArguments(
           return new HostPort(host, port);
         }
       } catch (NumberFormatException e) {
-        // Reported below.
+        // A port that is not a number is reported by the exception below.
       }
       throw new IllegalArgumentException(
           option
@@ -69,8 +74,10 @@ public record NodeArguments(
   }
 
   /**
-   * @throws IllegalArgumentException when {@code cluster} lacks {@code id}, or when both {@code
-   *     joins} and {@code sharding} are set
+   * Validates the arguments.
+   *
+   * @throws IllegalArgumentException if {@code cluster} does not contain {@code id}, or if both
+   *     {@code joins} and {@code sharding} are set
    */
   public NodeArguments {
     cluster = Collections.unmodifiableMap(new LinkedHashMap<>(cluster));
@@ -92,10 +99,11 @@ public record NodeArguments(
   }
 
   /**
-   * Parses the value of {@code --cluster}.
+   * Parses the value of {@code --cluster} into a map that keeps the order of the nodes.
    *
-   * @param text for example {@code n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403}
-   * @throws IllegalArgumentException when the text is invalid
+   * @param text a list such as {@code n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403}
+   * @throws IllegalArgumentException if the text is malformed, or contains an id or an address
+   *     twice
    */
   public static Map<PeerId, HostPort> parseCluster(String text) {
     var cluster = new LinkedHashMap<PeerId, HostPort>();

@@ -27,8 +27,11 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Knows the Raft role and the shards of one node of the ticket office, across its restarts.
- * Thread-safe.
+ * Tracks the Raft role and the Cluster Sharding shards of one node of the ticket office demo, so
+ * that the demo's web page can display them. The observer outlives restarts of the node, so the
+ * history of roles includes the periods in which the node was down. The role, term and commit index
+ * are those of the node's peer in Raft group number 0 of the replicated journal. This class is
+ * thread-safe.
  */
 final class NodeObserver {
   private static final String GROUP = GroupLayout.NAME_PREFIX + 0;
@@ -44,20 +47,26 @@ final class NodeObserver {
   private List<Shard> shards = List.of();
 
   /**
-   * @param from when the node took the role, in milliseconds since 1970
+   * A period during which the node had one role. The period lasts until the next period starts.
+   *
+   * @param from the time at which the node assumed the role, in milliseconds since 1970
    * @param role the name of a {@link RaftStatus.Role}, or {@code DOWN}
    */
   record RolePeriod(long from, String role, long term) {}
 
-  /** A shard of Pekko Cluster Sharding, with the shows whose entities run in it. */
+  /**
+   * A shard of Pekko Cluster Sharding, with the names of the shows whose entities are running in
+   * the shard.
+   */
   record Shard(String id, List<String> shows) {}
 
   /**
-   * The state of a node. A node that is down has the term and commit index that it reported last.
+   * The state of a node, as the demo's web page displays it. For a node that is down, the term and
+   * the commit index are the last values that the node reported.
    *
-   * @param role the current one of {@code roles}
-   * @param roles the latest roles, the oldest first
-   * @param console the URL of the node's console
+   * @param role the node's current role, which is the role of the last element of {@code roles}
+   * @param roles the node's most recent roles, oldest first
+   * @param console the URL of the node's web console, or empty if the console is not available
    */
   record ObservedNode(
       String id,
@@ -91,7 +100,11 @@ final class NodeObserver {
         observed.flatMap(TicketOfficeNode::adminUrl));
   }
 
-  /** Roles come from events, because a poll would miss a candidate that wins in milliseconds. */
+  /**
+   * Starts to observe a node that has just been started. The commit index and the shards are
+   * polled. Role changes are received from the event stream instead, because polling would miss a
+   * candidate that wins its election within milliseconds.
+   */
   synchronized void started(TicketOfficeNode node) {
     observed = Optional.of(node);
     var system = node.system();
@@ -115,7 +128,11 @@ final class NodeObserver {
     addRole(DOWN, roles.getLast().term());
   }
 
-  /** Polls until the node terminates. After a query without a reply, the previous result stays. */
+  /**
+   * Runs a query periodically until the node terminates, and passes each result to {@code
+   * onResult}. A query that fails or times out is ignored, so the previous result remains in
+   * effect.
+   */
   private <T> void poll(
       TicketOfficeNode node, Supplier<CompletionStage<T>> query, Consumer<T> onResult) {
     Source.tick(Duration.ZERO, POLL_INTERVAL, Done.done())
@@ -123,7 +140,10 @@ final class NodeObserver {
         .runForeach(result -> ifObserved(node, () -> result.ifPresent(onResult)), node.system());
   }
 
-  /** Ignores what a killed node reports while its actor system terminates. */
+  /**
+   * Runs the update only if {@code node} is still the observed node. A killed node may continue to
+   * report while its actor system terminates, and such reports must be ignored.
+   */
   private synchronized void ifObserved(TicketOfficeNode node, Runnable update) {
     if (observed.equals(Optional.of(node))) {
       update.run();
@@ -151,7 +171,8 @@ final class NodeObserver {
 
   private void onStatus(RaftStatus status) {
     commitIndex = status.commitIndex().value();
-    // The peer may have taken its role before the subscription.
+    // If no role change has arrived yet, use the polled role, because the peer may have assumed
+    // that role before the observer subscribed to the events.
     if (roles.getLast().role().equals(DOWN)) {
       addRole(status.role().name(), status.term().value());
     }

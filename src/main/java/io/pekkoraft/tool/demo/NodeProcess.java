@@ -25,7 +25,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** A node in a process of its own, with its peers and an HTTP server. */
+/**
+ * Implements {@code pekko-raft node}, which runs one node of a demo application in its own process.
+ * The node consists of an actor system, the Raft peers on that system, and an HTTP server for
+ * clients. Depending on the {@link NodeArguments}, it runs either the key-value store or the ticket
+ * office, which sells seats with Pekko Cluster Sharding.
+ */
 public final class NodeProcess {
   private static final String SYSTEM_NAME = "pekko-raft";
 
@@ -54,7 +59,10 @@ public final class NodeProcess {
     this.launcher = new Launcher(system, arguments.http(), "--http");
   }
 
-  /** Starts the node, and returns when it accepts requests. A failure leaves nothing running. */
+  /**
+   * Starts the node, and returns when the node accepts requests. If the startup fails, everything
+   * that was already started is stopped.
+   */
   public static void start(NodeArguments arguments) {
     var node = new NodeProcess(arguments);
     node.launcher.start(arguments.sharding() ? node::ticketOffice : node::keyValueStore);
@@ -109,7 +117,8 @@ public final class NodeProcess {
             .withFallback(defaults)
             .withFallback(ConfigFactory.load())
             .resolve();
-    UnknownSettingsCheck.refuse(config); // Before the node waits for its host name.
+    // Reject unknown settings now, before the node waits for its host name to resolve.
+    UnknownSettingsCheck.refuse(config);
     return ArteryTls.configure(config);
   }
 

@@ -7,7 +7,7 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Controls the nodes that the ticket office demo runs in this process.
+ * The HTTP routes that control the nodes of the ticket office demo, which all run in this process.
  *
  * <ul>
  *   <li>{@code GET /demo/nodes} returns the {@link FailoverMonitor.State}.

@@ -18,8 +18,12 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Prints the events of the peers. Until the banner is printed, it holds back up to {@value
- * #MAX_HELD_BACK} lines, and drops further ones. Thread-safe.
+ * Prints the Raft events of a demo's peers, such as role changes, on the console.
+ *
+ * <p>The peers start before the demo prints its banner, the introductory text with the server's
+ * URLs. To keep the banner at the top of the output, the printer buffers up to {@value
+ * #MAX_HELD_BACK} lines until {@link #begin} has printed the banner, and drops any lines that
+ * exceed this limit. This class is thread-safe.
  */
 final class RaftEventPrinter {
   static final int MAX_HELD_BACK = 1000;
@@ -35,7 +39,10 @@ final class RaftEventPrinter {
   }
 
   /**
-   * @param toLine returns empty for events that are not printed
+   * Subscribes to the Raft events of an actor system, and prints each event with the time at which
+   * it was received.
+   *
+   * @param toLine returns the line to print for an event, or empty to omit the event
    */
   void subscribe(ActorSystem<?> system, Function<RaftEvent, Optional<String>> toLine) {
     Behavior<RaftEvent> printing =
@@ -64,7 +71,10 @@ final class RaftEventPrinter {
     hasBegun = true;
   }
 
-  /** Only a new leader has a line, because all events of many groups would flood the console. */
+  /**
+   * Returns a line if the event announces a new leader, and empty for any other event. A node with
+   * many Raft groups uses this format, because printing all their events would flood the console.
+   */
   static Optional<String> leaderLine(RaftEvent event) {
     return event instanceof RoleChanged changed && changed.role() == RaftStatus.Role.LEADER
         ? Optional.of(changed.peer() + " leads " + changed.group() + ", term " + changed.term())

@@ -12,12 +12,12 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The client of the ticket office demo: sends commands to the shows through a running node, and
- * records each confirmed sale in the ledger.
+ * The client of the ticket office demo. It sends commands to the show entities through one of the
+ * running nodes, and records each confirmed sale in the {@link SalesLedger}.
  *
- * <p>Cluster Sharding loses the commands that it has sent to a killed node. So a command without a
- * reply is sent again, which is safe because all commands are idempotent. If the retries fail too,
- * the first failure is reported.
+ * <p>Cluster Sharding loses the commands that it has sent to a killed node. The client therefore
+ * resends a command that has received no reply, which is safe because all commands are idempotent.
+ * If the retries fail too, the client reports the first failure.
  */
 record RetryingShows(TicketOfficeNodes nodes, SalesLedger ledger) implements Shows {
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(2);

@@ -18,12 +18,19 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The sales that were confirmed to customers. The ledger lies outside the cluster, so no kill
- * affects it, and an audit can compare the journal with it. Times are milliseconds since 1970.
- * Thread-safe.
+ * Records the sales that the ticket office demo has confirmed to its customers. The ledger is kept
+ * in memory outside the cluster's nodes, so killing a node does not affect it. After a failover, an
+ * {@linkplain #audit audit} compares the journal with the ledger to show that no confirmed sale was
+ * lost and no seat was sold twice.
+ *
+ * <p>Times are in milliseconds since 1970. This class is thread-safe.
  */
 final class SalesLedger {
-  /** Limits the memory. The simulated customers need over an hour for this many sales. */
+  /**
+   * The maximum number of sales that the ledger keeps, which bounds its memory use. Beyond this
+   * number, the oldest sales are discarded. The simulated customers need over an hour to make this
+   * many sales.
+   */
   private static final int MAX_SALES = 100_000;
 
   private static final int MAX_SECONDS = 60;
@@ -36,15 +43,15 @@ final class SalesLedger {
   record Sale(String show, String seat, String customer) {}
 
   /**
-   * The result of a comparison with the journal.
+   * The result of comparing the ledger with the journal.
    *
-   * @param checked the number of confirmed sales that were searched for
-   * @param missing how many of them the journal lacks
-   * @param soldTwice the number of stored sales of a seat that was not free
+   * @param checked the number of confirmed sales that were searched for in the journal
+   * @param missing the number of confirmed sales that are missing from the journal
+   * @param soldTwice the number of events in the journal that sell a seat that was not free
    */
   record Audit(int checked, int missing, int soldTwice) {}
 
-  /** Records a sale. A repeated confirmation counts once. */
+  /** Records a confirmed sale. If the ledger already contains the sale, the call has no effect. */
   synchronized void confirm(Sale sale, long requestedAt, long confirmedAt) {
     if (!sales.add(sale)) {
       return;
@@ -65,13 +72,17 @@ final class SalesLedger {
     return confirmed;
   }
 
-  /** The numbers of sales in the last minute, by second since 1970. */
+  /**
+   * Returns the number of sales in each second of the minute before the most recent sale. The keys
+   * are seconds since 1970.
+   */
   synchronized Map<Long, Integer> salesBySecond() {
     return Map.copyOf(salesBySecond);
   }
 
   /**
-   * Whether each of {@link Customers#SHOWS} has confirmed a sale that was requested after a time.
+   * Returns true if each of {@link Customers#SHOWS} has confirmed a sale that was requested after
+   * the given time.
    */
   synchronized boolean allShowsSoldAfter(long time) {
     return Customers.SHOWS.stream()
@@ -79,13 +90,16 @@ final class SalesLedger {
   }
 
   /**
-   * Searches the journal for the sales that are confirmed now.
+   * Checks that the journal contains the sales that are in the ledger at the time of the call, and
+   * that no seat was sold twice.
    *
-   * @param journal starts a query for all stored events, each with the name of its show
+   * @param journal starts a query that returns all stored events, each paired with the name of its
+   *     show
    */
   CompletionStage<Audit> audit(
       Supplier<Source<Pair<String, Event>, NotUsed>> journal, ActorSystem<?> system) {
-    // The copy comes first: a query has only the events that were confirmed before it began.
+    // Copy the sales before starting the query, because the query is only guaranteed to return the
+    // events that were confirmed before it started.
     var comparison = new Comparison(copyOfSales());
     return journal
         .get()

@@ -27,9 +27,12 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The read side of the ticket office: a view with the sales of each show, which the nodes store
- * beside the events. One node runs the projection, and any node reads the view. It only counts, so
- * a skipped or repeated event would show in the view. Thread-safe.
+ * The read side of the ticket office demo: a projection that counts the sales and cancellations of
+ * each show. The counts are kept in a view, which is a table that the nodes store and replicate
+ * alongside the events. One node runs the projection, and any node can read the view.
+ *
+ * <p>Because the projection only increments counters, a skipped or repeated event would be visible
+ * as a wrong count. This class is thread-safe.
  */
 final class SalesProjection {
   private static final String TYPE = TicketOffice.KEY.name();
@@ -39,7 +42,9 @@ final class SalesProjection {
   private final ActorSystem<?> system;
 
   /**
-   * @param sold the number of sales, including those that were cancelled later
+   * The row of the view for one show.
+   *
+   * @param sold the number of sales, including sales that were cancelled later
    */
   record Row(String show, long sold, long cancelled) implements CborSerializable {
     private Row plus(Row other) {
@@ -51,7 +56,10 @@ final class SalesProjection {
     this.system = system;
   }
 
-  /** Lets the cluster run the projection on this node. */
+  /**
+   * Registers the projection with {@code ShardedDaemonProcess}, so that the cluster may run the
+   * projection on this node.
+   */
   static SalesProjection start(ActorSystem<?> system) {
     var sales = new SalesProjection(system);
     ShardedDaemonProcess.get(system)
@@ -79,14 +87,20 @@ final class SalesProjection {
     rows.update(show, new Row(show, 0, 0), change::plus);
   }
 
-  /** Reads a row for each show whose events the projection has reached. */
+  /**
+   * Reads all rows of the view. A show has a row once the projection has processed at least one of
+   * the show's events.
+   */
   CompletionStage<List<Row>> table() {
     return ViewReader.of(system, SALES).stream(SALES.byKey())
         .map(ViewRow::value)
         .runWith(Sink.seq(), system);
   }
 
-  /** Reads all events of all shows from the journal anew, each with the name of its show. */
+  /**
+   * Returns a query that reads the current events of all shows directly from the journal, bypassing
+   * the view. Each event is paired with the name of its show.
+   */
   Source<Pair<String, Event>, NotUsed> storedEvents() {
     return PersistenceQuery.get(system)
         .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())

@@ -14,15 +14,21 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** {@code GET /sales} returns the view of a {@link SalesProjection}. */
+/**
+ * The HTTP route {@code GET /sales} of the ticket office demo, which returns the sales per show
+ * that the {@link SalesProjection} has counted.
+ */
 final class SalesRoute {
   private static final int TIMEOUT_SECONDS = 10;
 
   private SalesRoute() {}
 
   /**
-   * @param projections those of the nodes that run in this process. All are asked, because any may
-   *     be killed meanwhile
+   * Creates the route.
+   *
+   * @param projections supplies the {@code SalesProjection} of each node that is running in this
+   *     process. The route queries all these nodes and returns the first result, because any node
+   *     may be killed during the request
    */
   static Route of(Supplier<Stream<SalesProjection>> projections) {
     return Directives.path(

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The rules for selling and cancelling the seats of a show. */
+/**
+ * The rules for selling and cancelling the seats of a show, as pure functions. The {@link
+ * TicketOffice} entity calls them from its command handler and its event handler.
+ */
 final class SeatRules {
   static final Show EMPTY = new Show(Map.of());
 
@@ -23,7 +26,7 @@ final class SeatRules {
   /**
    * The outcome of a command.
    *
-   * @param events the events to persist; empty when nothing changes
+   * @param events the events to persist, or an empty list if the command changes nothing
    * @param reply the reply to send after the events have been persisted
    */
   record Decision(List<Event> events, Reply reply) {

@@ -13,14 +13,17 @@ interface Shows {
   /**
    * Sends a command to the show with the given name.
    *
-   * @param command creates the command from the actor that receives the reply
+   * @param command creates the command, given the actor that will receive the reply
    * @return the reply. The stage fails with a {@link java.util.concurrent.TimeoutException} after
-   *     {@code timeout}, or earlier with an exception that says why there will be no reply
+   *     {@code timeout}, or earlier with an exception that explains why there will be no reply
    */
   <Reply> CompletionStage<Reply> ask(
       String show, Function<ActorRef<Reply>, Command> command, Duration timeout);
 
-  /** Lets Cluster Sharding place shows on this node, and returns the shows of all nodes. */
+  /**
+   * Initializes Cluster Sharding for the show entities, so that this node can host them. The
+   * returned instance reaches a show on any node.
+   */
   static Shows start(ActorSystem<?> system) {
     var sharding = ClusterSharding.get(system);
     sharding.init(TicketOffice.entity());

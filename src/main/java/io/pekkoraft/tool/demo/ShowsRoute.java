@@ -34,9 +34,15 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The HTTP routes for the seats of a show. {@code GET /shows/{show}} returns the sold seats, and
- * {@code GET /shows/{show}/events} sends them as a server-sent event whenever they change. POST and
- * DELETE on {@code /shows/{show}/seats/{seat}?customer=NAME} sell and cancel a seat.
+ * The HTTP routes of the ticket office demo for the seats of a show.
+ *
+ * <ul>
+ *   <li>{@code GET /shows/{show}} returns the sold seats.
+ *   <li>{@code GET /shows/{show}/events} polls the show, and sends the sold seats as a server-sent
+ *       event whenever they have changed.
+ *   <li>{@code POST /shows/{show}/seats/{seat}?customer=NAME} sells a seat, and {@code DELETE} on
+ *       the same URL cancels the sale.
+ * </ul>
  */
 final class ShowsRoute extends AllDirectives {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -44,7 +50,10 @@ final class ShowsRoute extends AllDirectives {
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
   private static final int MAX_NAME_LENGTH = 64;
 
-  /** Marks a poll whose result equals that of the previous poll. The marker is never sent. */
+  /**
+   * A placeholder for a poll result that equals the previous result. The placeholder is filtered
+   * out, and is never sent to the client.
+   */
   private static final ServerSentEvent UNCHANGED = ServerSentEvent.heartbeat();
 
   private static final ServerSentEvent NO_REPLY = ServerSentEvent.create("{}", "no-reply");

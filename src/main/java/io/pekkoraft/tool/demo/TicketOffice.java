@@ -18,11 +18,11 @@ import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 
 /**
- * The entity that sells the seats of one show, A1 to J10. A sold seat can be sold again only after
- * its sale was cancelled. Commands are idempotent.
+ * The entity of the ticket office demo that sells the seats of one show, A1 to J10. A sold seat can
+ * be sold again only after its sale has been cancelled. All commands are idempotent.
  *
- * <p>It is an ordinary event-sourced actor on Pekko Cluster Sharding. The configuration alone puts
- * its events into the replicated journal.
+ * <p>The entity is an ordinary event-sourced actor on Pekko Cluster Sharding. Only the
+ * configuration determines that its events are stored in the replicated journal.
  */
 public final class TicketOffice
     extends EventSourcedBehaviorWithEnforcedReplies<
@@ -34,7 +34,7 @@ public final class TicketOffice
   /** A command to a show. */
   public sealed interface Command extends CborSerializable {}
 
-  /** Sells a seat, unless another customer has it. */
+  /** Sells a seat to {@code customer}, unless the seat has been sold to another customer. */
   public record Buy(String seat, String customer, ActorRef<Reply> replyTo) implements Command {}
 
   /** Frees a seat, if it was sold to {@code customer}. */
@@ -46,15 +46,20 @@ public final class TicketOffice
   /** The reply to {@link Buy} or {@link Cancel}. */
   public sealed interface Reply extends CborSerializable {}
 
-  /** The customer has the seat. */
+  /**
+   * The reply that confirms that the seat is sold to the requesting customer, either by this
+   * command or by an earlier command.
+   */
   public record Sold(String seat, String customer) implements Reply {}
 
-  /** The seat is free. */
+  /** The reply to {@link Cancel} that confirms that the seat is now free. */
   public record Free(String seat) implements Reply {}
 
   /**
-   * The seat belongs to {@code customer}, who is not the customer in the command. Nothing was
+   * The reply that rejects a command because the seat is sold to another customer. Nothing was
    * changed.
+   *
+   * @param customer the customer who holds the seat
    */
   public record Taken(String seat, String customer) implements Reply {}
 
@@ -70,7 +75,7 @@ public final class TicketOffice
   /**
    * The state of a show.
    *
-   * @param taken the customer of each sold seat
+   * @param taken a map from each sold seat to the customer who bought it
    */
   public record Show(Map<String, String> taken) implements CborSerializable {
     public Show {
@@ -87,12 +92,15 @@ public final class TicketOffice
     return new TicketOffice(show);
   }
 
-  /** The definition for {@code ClusterSharding.init}. The entity id is the name of the show. */
+  /**
+   * Returns the entity definition to pass to {@code ClusterSharding.init}. The entity id is the
+   * name of the show.
+   */
   public static Entity<Command, ShardingEnvelope<Command>> entity() {
     return Entity.of(KEY, context -> create(context.getEntityId()));
   }
 
-  /** Whether {@code seat} is one of A1 to J10. */
+  /** Returns true if {@code seat} is one of A1 to J10. */
   static boolean isSeat(String seat) {
     return SEAT.matcher(seat).matches();
   }
@@ -118,7 +126,10 @@ public final class TicketOffice
     return Effect().persist(decision.events()).thenReply(replyTo, show -> decision.reply());
   }
 
-  /** Snapshots keep the recovery after a failover short. No event is deleted. */
+  /**
+   * Saves snapshots periodically, to keep the entity's recovery after a failover short. No events
+   * are deleted.
+   */
   @Override
   public RetentionCriteria retentionCriteria() {
     return RetentionCriteria.snapshotEvery(/* numberOfEvents= */ 200, /* keepNSnapshots= */ 1);

@@ -15,12 +15,16 @@ final class TicketOfficeConfig {
   private TicketOfficeConfig() {}
 
   /**
-   * @param toAddress returns the address of the actor system that listens on a host and port
+   * Returns the default configuration of a ticket office node that {@code pekko-raft node} runs in
+   * its own process.
+   *
+   * @param toAddress returns the address of the actor system that listens on a given host and port
    */
   static Config of(NodeArguments arguments, Function<HostPort, Address> toAddress) {
     var seeds = arguments.cluster().values().stream().map(toAddress).toList();
     var cluster = cluster(seeds, arguments.id().value());
-    // A node has at most one replica of a group.
+    // Limit the number of replicas to the number of nodes, because a node hosts at most one replica
+    // of each Raft group.
     var replicas = Math.min(seeds.size(), ConfigFactory.load().getInt(REPLICAS));
     return cluster
         .withFallback(ConfigFactory.parseMap(Map.of(REPLICAS, replicas)))
@@ -28,7 +32,7 @@ final class TicketOfficeConfig {
   }
 
   /**
-   * The settings with which a node joins the Pekko Cluster.
+   * Returns the settings with which a node joins the Pekko Cluster.
    *
    * @param seeds the addresses of all nodes, so that a restarted node can join through any node
    *     that is running

@@ -17,16 +17,19 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.http.javadsl.server.Directives;
 
 /**
- * The ticket office demo, which runs all nodes of a Pekko Cluster in this process. It sells the
- * seats of shows with Pekko Cluster Sharding. The HTTP server has its own actor system, which keeps
- * running when a node is killed. The server's settings are in {@code application.conf}, and those
- * of the nodes in {@code ticket-office-demo.conf}.
+ * The ticket office demo, which sells the seats of shows with Pekko Cluster Sharding and stores the
+ * sales in the replicated journal. All nodes of the Pekko Cluster run in this process, and the user
+ * can kill a node from a web page to watch the failover.
+ *
+ * <p>The HTTP server has its own actor system, which keeps running when a node is killed. The
+ * server's settings are in {@code application.conf}, and the nodes' settings are in {@code
+ * ticket-office-demo.conf}.
  */
 public final class TicketOfficeDemo {
 
   /**
-   * The timeout of each step that waits for all nodes: to start, to join the cluster, and to start
-   * the shows.
+   * The timeout for each of the three startup steps: starting the nodes, waiting for them to join
+   * the cluster, and starting the show entities.
    */
   private static final int NODES_TIMEOUT_SECONDS = 120;
 
@@ -52,8 +55,9 @@ public final class TicketOfficeDemo {
   }
 
   /**
-   * Starts the demo, and returns when it accepts requests. It stops when the process ends. A
-   * failure leaves nothing running.
+   * Starts the demo, and returns when the demo accepts requests. The demo runs until {@link #stop}
+   * is called or the process exits. If the startup fails, everything that was already started is
+   * stopped.
    */
   public static TicketOfficeDemo start(Config config) {
     return new TicketOfficeDemo(config);
@@ -95,12 +99,15 @@ public final class TicketOfficeDemo {
     }
   }
 
-  /** The port of the HTTP server. */
+  /** Returns the port on which the HTTP server listens. */
   public int port() {
     return port;
   }
 
-  /** Stops the HTTP server and the nodes. The result completes when all have stopped. */
+  /**
+   * Stops the HTTP server and the nodes. The returned stage completes when the server and all nodes
+   * have stopped.
+   */
   public CompletionStage<Done> stop() {
     httpSystem.terminate();
     return httpSystem.getWhenTerminated();

@@ -24,8 +24,10 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 
 /**
- * A node of the ticket office demo, from its start until it stops; a restart creates a new
- * instance. The node is an actor system in the Pekko Cluster.
+ * One run of a node of the ticket office demo. The node is an actor system that joins the Pekko
+ * Cluster, hosts show entities, stores replicas of the journal, and serves the web console. An
+ * instance cannot be restarted: {@link TicketOfficeNodes} creates a new instance each time it
+ * starts the node.
  */
 final class TicketOfficeNode {
   static final String SYSTEM_NAME = "ticket-office";
@@ -41,7 +43,9 @@ final class TicketOfficeNode {
   private volatile boolean stopped;
 
   /**
-   * @param adminPort the port of the node's console; 0 for any free port
+   * Starts the node's actor system, without waiting for the node to join the cluster.
+   *
+   * @param adminPort the preferred port of the node's web console, or 0 for any free port
    */
   TicketOfficeNode(Config config, int adminPort) {
     system = ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
@@ -58,7 +62,10 @@ final class TicketOfficeNode {
     Cluster.get(system).registerOnMemberUp(() -> joined.complete(Done.done()));
   }
 
-  /** Chooses a free port if the preferred one is in use. Completes with the server's URL. */
+  /**
+   * Starts the HTTP server for the node's web console on the given port, or on any free port if the
+   * given port is in use. The returned stage completes with the server's URL.
+   */
   private CompletionStage<String> serveConsole(int port) {
     return RaftManagement.bind(system, HOST, port)
         .exceptionallyCompose(inUse -> RaftManagement.bind(system, HOST, 0))
@@ -71,18 +78,27 @@ final class TicketOfficeNode {
     return system;
   }
 
-  /** Whether the shows accept commands through this node. */
+  /**
+   * Returns true if commands can be sent to the shows through this node, because the node has
+   * joined the cluster and the journal is ready.
+   */
   boolean isReady() {
     var store = ready.toCompletableFuture();
     return store.isDone() && !store.isCompletedExceptionally() && joined.isDone();
   }
 
-  /** Completes when the node is a cluster member. */
+  /**
+   * Returns a stage that completes when the node has become a cluster member with the status {@code
+   * Up}.
+   */
   CompletionStage<Done> joined() {
     return joined;
   }
 
-  /** The URL of the node's console; empty while that server does not accept requests. */
+  /**
+   * Returns the URL of the node's web console, or empty if the console's server is still starting
+   * or has failed to start.
+   */
   Optional<String> adminUrl() {
     return adminUrl.isDone() && !adminUrl.isCompletedExceptionally()
         ? Optional.of(adminUrl.join())
@@ -90,17 +106,22 @@ final class TicketOfficeNode {
   }
 
   /**
-   * Completes when the actor system has terminated, so that its address and data can be used again.
+   * Returns a stage that completes when the node's actor system has terminated. A new node can then
+   * use the same address and data directory.
    */
   CompletionStage<Done> terminated() {
     return system.getWhenTerminated();
   }
 
-  /** Sends a command through this node. If the node stops before the reply, the ask times out. */
+  /**
+   * Sends a command to a show through this node. If the node stops before the reply arrives, the
+   * returned stage fails with a timeout.
+   */
   <R> CompletionStage<R> ask(
       String show, Function<ActorRef<R>, TicketOffice.Command> command, Duration timeout) {
     try {
-      // The timer of the ask stops with the node's actor system, so the client needs its own.
+      // Add a second timeout, because the timer of the ask stops together with the node's actor
+      // system.
       return shows
           .ask(show, command, timeout)
           .toCompletableFuture()
@@ -115,13 +136,15 @@ final class TicketOfficeNode {
     return sales;
   }
 
-  /** The cluster, as this node sees it. */
+  /** Returns this node's view of the cluster. */
   Cluster cluster() {
     return Cluster.get(system);
   }
 
   /**
-   * Whether this node is in a cluster without that member. A downed node sees no members at all.
+   * Returns true if this node is up and no longer sees the given address as a cluster member. The
+   * method checks this node's own membership too, because a node that has been downed sees no
+   * members at all.
    */
   boolean isInClusterWithout(UniqueAddress address) {
     return !hasMember(address)
@@ -148,12 +171,15 @@ final class TicketOfficeNode {
     system.terminate();
   }
 
-  /** Whether {@link #kill} or {@link #terminate} was called. */
+  /** Returns true if {@link #kill} or {@link #terminate} has been called. */
   boolean isStopped() {
     return stopped;
   }
 
-  /** Terminates the actor system. Called when the whole demo stops. */
+  /**
+   * Terminates the node's actor system without simulating a crash. This method is called when the
+   * whole demo stops.
+   */
   void terminate() {
     stopped = true;
     system.terminate();

@@ -29,7 +29,11 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts and kills the three nodes of the ticket office demo, which all run in this process. */
+/**
+ * Starts and kills the three nodes of the ticket office demo, which all run in this process. Each
+ * node keeps its address and its data directory across restarts. A node that terminates on its own,
+ * because the cluster has downed it, is restarted automatically.
+ */
 final class TicketOfficeNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TicketOfficeNodes.class);
   private static final List<String> IDS = List.of("n1", "n2", "n3");
@@ -39,13 +43,17 @@ final class TicketOfficeNodes {
   private final Path data;
   private final Map<String, NodeSlot> slots = new LinkedHashMap<>();
 
-  /** The ports of all nodes, including those that are down. */
+  /**
+   * The ports that have been assigned to the nodes. A port stays reserved while its node is down.
+   */
   private final Set<Integer> reservedPorts = new HashSet<>();
 
   /**
-   * @param config the configuration that all nodes share. Each node has a subdirectory of {@code
-   *     pekko-raft.data-dir}
-   * @param blockingExecutor the executor that starts nodes
+   * Assigns an address and a data directory to each node, without starting the nodes.
+   *
+   * @param config the configuration that all nodes share. Each node stores its data in a
+   *     subdirectory of {@code pekko-raft.data-dir}
+   * @param blockingExecutor the executor on which nodes are started
    */
   TicketOfficeNodes(Config config, Executor blockingExecutor) {
     this.config = sharedConfig(config);
@@ -63,7 +71,7 @@ final class TicketOfficeNodes {
   private void addSlot(String id) {
     var address =
         new Address("pekko", TicketOfficeNode.SYSTEM_NAME, TicketOfficeNode.HOST, freePort());
-    // The admin server of node nX listens on the demo's HTTP port plus X, so its URL stays the
+    // The web console of node nX listens on the demo's HTTP port plus X, so that its URL stays the
     // same when the node restarts.
     var demoPort = config.getInt("pekko-raft.demo.port");
     var adminPort = demoPort == 0 ? 0 : demoPort + 1 + IDS.indexOf(id);
@@ -80,7 +88,7 @@ final class TicketOfficeNodes {
       var port = artery.getLocalPort();
       return isFree(port + offset) && reservedPorts.add(port) && reservedPorts.add(port + offset)
           ? port
-          : freePort(); // The port is still bound, so the retry gets a different one.
+          : freePort(); // The rejected port is still bound, so the retry finds a different port.
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Can't find a free port on " + TicketOfficeNode.HOST + ": " + e, e);
@@ -100,7 +108,8 @@ final class TicketOfficeNodes {
     nodeSettings.put("pekko.remote.artery.canonical.hostname", TicketOfficeNode.HOST);
     nodeSettings.put("pekko.remote.artery.canonical.port", slot.address().port().get());
     nodeSettings.put("pekko-raft.data-dir", slot.data().toString());
-    // The nodes open no port for health checks, because the demo's HTTP server uses that port.
+    // Disable the separate port for health checks on the nodes. If such a port is configured, the
+    // demo's HTTP server listens on it.
     nodeSettings.put("pekko-raft.http.probes-port", 0);
     return ConfigFactory.parseMap(nodeSettings, "the node")
         .withFallback(TicketOfficeConfig.cluster(addresses().toList(), slot.id()))
@@ -108,18 +117,23 @@ final class TicketOfficeNodes {
         .resolve();
   }
 
-  /** The ids of all nodes, including those that are down, in ascending order. */
+  /** Returns the ids of all nodes, including nodes that are down, in ascending order. */
   List<String> ids() {
     return List.copyOf(slots.keySet());
   }
 
-  /** All nodes, including those that are down, in the order of their ids. */
+  /**
+   * Returns the current state of all nodes, including nodes that are down, in the order of their
+   * ids.
+   */
   List<ObservedNode> observedNodes() {
     return slots.values().stream().map(NodeSlot::observed).toList();
   }
 
   /**
-   * @throws ProblemException 404 when there is no such node
+   * Returns the slot of the node with the given id, whether or not the node is running.
+   *
+   * @throws ProblemException with the HTTP status 404 if there is no such node
    */
   NodeSlot slot(String id) {
     return Optional.ofNullable(slots.get(id))
@@ -137,8 +151,8 @@ final class TicketOfficeNodes {
   /**
    * Starts a node as soon as its previous actor system has terminated.
    *
-   * @return completes when the node is running
-   * @throws ProblemException 409 when the node is starting or running already
+   * @return a stage that completes when the node is running
+   * @throws ProblemException with the HTTP status 409 if the node is already starting or running
    */
   CompletionStage<Done> start(String id) {
     return startIfDown(slot(id))
@@ -185,9 +199,9 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Kills a node.
+   * Stops a node as if its process had crashed.
    *
-   * @throws ProblemException 409 when the node is not running
+   * @throws ProblemException with the HTTP status 409 if the node is not running
    */
   void kill(String id) {
     var slot = slot(id);
@@ -197,9 +211,9 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Returns the running node with this id.
+   * Returns the running node with the given id.
    *
-   * @throws ProblemException 409 when the node is not running
+   * @throws ProblemException with the HTTP status 409 if the node is not running
    */
   TicketOfficeNode requireRunning(String id) {
     return slot(id).node().orElseThrow(() -> notRunning(id));
@@ -213,20 +227,29 @@ final class TicketOfficeNodes {
     return new ProblemException(StatusCodes.CONFLICT, detail);
   }
 
-  /** Terminates all nodes at the same time. Completes when all have terminated. */
+  /**
+   * Terminates all running nodes concurrently. The returned stage completes when all nodes have
+   * terminated.
+   */
   CompletionStage<Done> terminate() {
     running().forEach(TicketOfficeNode::terminate);
     return CompletionStages.all(slots.values().stream().map(NodeSlot::systemTerminated).toList())
         .thenApply(all -> Done.done());
   }
 
-  /** The nodes that are ready to accept commands, or all running nodes if none is ready yet. */
+  /**
+   * Returns the nodes that are ready to accept commands, or all running nodes if no node is ready
+   * yet.
+   */
   List<TicketOfficeNode> available() {
     var ready = running().filter(TicketOfficeNode::isReady).toList();
     return ready.isEmpty() ? running().toList() : ready;
   }
 
-  /** The node through which commands are sent to a show; empty when all nodes are down. */
+  /**
+   * Returns the node through which to send commands to the given show, or empty if no node is
+   * running.
+   */
   Optional<TicketOfficeNode> nodeFor(String show) {
     var available = available();
     return available.isEmpty()
@@ -234,7 +257,10 @@ final class TicketOfficeNodes {
         : Optional.of(available.get(Math.floorMod(show.hashCode(), available.size())));
   }
 
-  /** The address, data directory and state of a node of the ticket office, across restarts. */
+  /**
+   * Holds the address, the data directory and the state of one node across restarts. While the node
+   * is running, the slot also holds the current {@link TicketOfficeNode}.
+   */
   static final class NodeSlot {
     private final String id;
     private final Address address;
@@ -245,7 +271,7 @@ final class TicketOfficeNodes {
     private Optional<TicketOfficeNode> node = Optional.empty();
     private CompletionStage<Done> systemTerminated = CompletableFuture.completedStage(Done.done());
 
-    /** The visible state of a node. */
+    /** The lifecycle state of a node, as reported to the demo's web page. */
     enum Phase {
       UP,
       STARTING,
@@ -258,7 +284,9 @@ final class TicketOfficeNodes {
     }
 
     /**
-     * @param adminPort the port of the node's console; 0 for any free port
+     * Creates the slot of a node that has not been started yet.
+     *
+     * @param adminPort the preferred port of the node's web console, or 0 for any free port
      */
     NodeSlot(String id, Address address, int adminPort, Path data) {
       this.id = id;
@@ -295,20 +323,20 @@ final class TicketOfficeNodes {
       return observer.observed(phase());
     }
 
-    /** The running node; empty when it is down. */
+    /** Returns the running node, or empty if the node is down or still starting. */
     synchronized Optional<TicketOfficeNode> node() {
       return node;
     }
 
-    /** Completes when the node's most recent actor system has terminated. */
+    /** Returns a stage that completes when the node's most recent actor system has terminated. */
     synchronized CompletionStage<Done> systemTerminated() {
       return systemTerminated;
     }
 
     /**
-     * Marks the node as starting.
+     * Marks the node as starting, provided that it is down.
      *
-     * @return false when the node is starting or running already
+     * @return false if the node is already starting or running
      */
     synchronized boolean tryMarkStarting() {
       var isDown = phase() == Phase.DOWN;
@@ -321,7 +349,11 @@ final class TicketOfficeNodes {
     }
 
     /**
-     * @param onDowned runs when the node has terminated because the cluster has downed it
+     * Records that the node has started, and arranges for it to be marked as down when its actor
+     * system terminates.
+     *
+     * @param onDowned runs if the node terminates although the demo has not stopped it, which
+     *     happens when the cluster downs the node
      */
     synchronized void markUp(TicketOfficeNode startedNode, Runnable onDowned) {
       starting = false;
@@ -337,8 +369,8 @@ final class TicketOfficeNodes {
     }
 
     /**
-     * Marks the node as down and returns it, so that the caller can stop it; empty if the node was
-     * not running.
+     * Marks the node as down and returns it, so that the caller can stop it. Returns empty if the
+     * node was not running.
      */
     synchronized Optional<TicketOfficeNode> takeNode() {
       var takenNode = node;

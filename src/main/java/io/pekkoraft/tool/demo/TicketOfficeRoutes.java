@@ -14,8 +14,8 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The HTTP routes of the ticket office demo: the shows at {@code /shows}, and the web page at
- * {@code /}, with its files under {@code /office}. {@code GET /office} returns the page's {@link
- * Features}.
+ * {@code /}, whose scripts and styles are under {@code /office}. {@code GET /office} returns the
+ * {@link Features} that the page should offer.
  */
 final class TicketOfficeRoutes extends AllDirectives {
   private static final String INDEX = "office.html";
@@ -30,12 +30,19 @@ final class TicketOfficeRoutes extends AllDirectives {
   private final Features features;
 
   /**
-   * @param nodes whether the page has buttons that kill and start nodes
+   * The settings with which the web page configures itself.
+   *
+   * @param shows the names of the shows that the page offers
+   * @param nodes true if the page should have buttons that kill and start nodes
    */
   private record Features(List<String> shows, boolean nodes) {}
 
   /**
-   * @param system the actor system whose {@code pekko-raft.client.timeout} limits each request
+   * Creates the routes.
+   *
+   * @param system the actor system whose setting {@code pekko-raft.client.timeout} limits the
+   *     duration of each request
+   * @param controlsNodes true if the web page should have buttons that kill and start nodes
    */
   TicketOfficeRoutes(ActorSystem<?> system, Shows shows, boolean controlsNodes) {
     this.shows = shows;
@@ -47,7 +54,10 @@ final class TicketOfficeRoutes extends AllDirectives {
     return concat(new ShowsRoute(shows, timeout).route(), get(this::page));
   }
 
-  /** The page is built from the scripts and styles of the dashboard and the console. */
+  /**
+   * Serves the web page. The route also serves the files of the dashboard and of the web console,
+   * because the page reuses their scripts and styles.
+   */
   private Route page() {
     return concat(
         pathSingleSlash(() -> files.file(INDEX)),

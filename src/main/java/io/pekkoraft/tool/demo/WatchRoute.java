@@ -28,13 +28,20 @@ import org.apache.pekko.japi.pf.PFBuilder;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * {@code GET /watch?key=K} and {@code GET /watch?prefix=P} stream changes as server-sent events, in
- * log order. The id of an event is its log index. The stream begins after the index in {@code
- * Last-Event-ID}, or else after that in {@code ?after=}, or else now. It never skips a change: it
- * ends with the event {@code failed} instead.
+ * The HTTP route with which a client of the key-value demo watches keys for changes. {@code GET
+ * /watch?key=K} and {@code GET /watch?prefix=P} stream the changes as server-sent events, in the
+ * order of the Raft log. The id of each event is the log index of the change.
+ *
+ * <p>The stream starts after the index in the {@code Last-Event-ID} header. Without that header, it
+ * starts after the index in {@code ?after=}, and without either, at the current index. The stream
+ * never skips a change: if it cannot deliver the next change, it sends an event of type {@code
+ * failed} and completes.
  */
 final class WatchRoute extends AllDirectives {
-  /** How long an event may wait for the client before the stream ends. */
+  /**
+   * The maximum time for which an event may wait for the client to read it. After this time, the
+   * stream is terminated.
+   */
   private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(30);
 
   private final RaftGroup group;
@@ -97,13 +104,18 @@ final class WatchRoute extends AllDirectives {
   }
 
   /**
-   * Selects the changes of one watch. While only other keys change, it reports its position now and
-   * then. Otherwise the watch of a quiet key could not be resumed, because its last id is too old.
+   * Selects the changes of the keys that one client watches. While only other keys change, it
+   * occasionally emits a {@code position} event with the current log index. Without these events, a
+   * watch on a rarely changed key could not be resumed, because the peers would already have
+   * discarded the changes that follow the client's last event id.
    */
   private static final class Selection {
     private static final int SKIPPED_BYTES_PER_POSITION = 64 * 1024;
 
-    /** About what a change takes in the peers' buffers, apart from its key and its value. */
+    /**
+     * The approximate size of a change in the peers' buffers of recent changes, excluding its key
+     * and its value.
+     */
     private static final int OVERHEAD_BYTES = 128;
 
     private final Predicate<String> isWatched;

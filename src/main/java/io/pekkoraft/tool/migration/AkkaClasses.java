@@ -5,8 +5,11 @@ import io.pekkoraft.internal.store.SnapshotRecord;
 import java.util.Optional;
 
 /**
- * Handles manifests that name a class of Akka, such as the snapshot of {@code AtLeastOnceDelivery}.
- * An exact copy of such a value fails to load, because Pekko has the class under another name.
+ * Renames Akka classes to their Pekko equivalents in the serializer manifests of migrated data. A
+ * journal that was written with Akka may contain instances of Akka's own classes, such as the
+ * snapshot of {@code AtLeastOnceDelivery}. An exact copy of such a value would fail to load,
+ * because the class has a different name in Pekko. The operator enables the renaming with {@code
+ * --rename-akka-classes}.
  */
 final class AkkaClasses {
   static final String PACKAGE = "akka.";
@@ -22,7 +25,11 @@ final class AkkaClasses {
     return item instanceof EntityItem.State state ? Optional.of(state.payload()) : Optional.empty();
   }
 
-  /** Empty unless Pekko has that class: an application may have its own in Akka's package. */
+  /**
+   * Returns the name of the Pekko class that corresponds to the Akka class in a manifest. Returns
+   * empty if the manifest does not start with {@code akka.}, or if Pekko has no such class, because
+   * an application may have put its own classes into Akka's package.
+   */
   static Optional<String> nameInPekko(String manifest) {
     return Optional.of(manifest)
         .filter(name -> name.startsWith(PACKAGE))

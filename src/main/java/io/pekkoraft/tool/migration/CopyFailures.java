@@ -5,8 +5,10 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * Words the failures of a copy. An operator must know whether the application may start after one,
- * so each message names its cause, and then the state in which it has left the target.
+ * Builds the error messages of the migration commands. After a failure, the operator must know
+ * whether the application may be started. Each message therefore states the cause first, followed
+ * by the state in which the failure has left the target, such as {@link #UNCHANGED} or {@link
+ * #INCOMPLETE}.
  */
 public final class CopyFailures {
   public static final String UNCHANGED = "Nothing was changed.";
@@ -26,7 +28,11 @@ public final class CopyFailures {
     }
   }
 
-  /** Adds the consequence to the message of a failure. */
+  /**
+   * Runs {@code steps} and returns their result. A failure is rethrown as an {@link
+   * IllegalStateException} whose message ends with {@code consequence}, which describes the state
+   * of the target.
+   */
   public static <R> R explained(String consequence, Supplier<R> steps) {
     try {
       return steps.get();

@@ -2,7 +2,10 @@ package io.pekkoraft.tool.migration;
 
 import java.util.Locale;
 
-/** What a copy holds. */
+/**
+ * The numbers of persistence ids, events, snapshots and durable states in the copy that a migration
+ * has made. The command prints these totals when it completes.
+ */
 public record CopyTotals(long ids, long events, long snapshots, long states) {
   CopyTotals plus(Fingerprint id) {
     return new CopyTotals(

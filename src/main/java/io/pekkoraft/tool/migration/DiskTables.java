@@ -23,9 +23,11 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * Sorted tables in a RocksDB of their own, so that the heap of a migration does not grow with the
- * data. An import has two: a durable one for its {@link ImportLog}, and a temporary one in which a
- * run sorts rows and keeps its plan. Thread-safe.
+ * A set of sorted key-value tables in a private RocksDB database. A migration keeps its working
+ * data in these tables, so that its heap usage does not grow with the size of the journal.
+ *
+ * <p>An import uses two instances: a durable instance for its {@link ImportLog}, and a temporary
+ * instance in which one run sorts rows and keeps its {@link ImportPlan}. This class is thread-safe.
  */
 public final class DiskTables implements AutoCloseable {
   private static final int PAGE_BYTES = 256 << 10;
@@ -45,7 +47,11 @@ public final class DiskTables implements AutoCloseable {
   private final WriteOptions writes = new WriteOptions();
   private final RocksDB database;
 
-  /** A call on a closed RocksDB would crash the JVM. */
+  /**
+   * Prevents the database from being closed while it is in use, because a call on a closed RocksDB
+   * instance would crash the JVM. Each access holds the read lock, and {@link #close} holds the
+   * write lock.
+   */
   private final ReentrantReadWriteLock closing = new ReentrantReadWriteLock();
 
   public record Entry(byte[] key, byte[] value) {}
@@ -59,7 +65,10 @@ public final class DiskTables implements AutoCloseable {
   }
 
   /**
-   * @param isTemporary whether it begins empty, and is deleted when it is closed
+   * Opens the database in the given directory, and creates it if necessary.
+   *
+   * @param isTemporary if true, the database starts empty, is written without a write-ahead log,
+   *     and is deleted when it is closed
    */
   DiskTables(Path directory, boolean isTemporary) {
     this.directory = directory;
@@ -74,7 +83,11 @@ public final class DiskTables implements AutoCloseable {
     }
   }
 
-  /** A key that sorts by the text, shorter ones first, and then by the signed numbers. */
+  /**
+   * Encodes a composite key. Keys sort by the length of the text in UTF-8, then by the bytes of the
+   * text, and then by each of the signed numbers. {@link #textOf} and {@link #numberOf} decode the
+   * components.
+   */
   public static byte[] key(String text, long... numbers) {
     var bytes = RecordOutput.utf8(text);
     var key = ByteBuffer.allocate(Integer.BYTES + bytes.length + Long.BYTES * numbers.length);
@@ -98,7 +111,7 @@ public final class DiskTables implements AutoCloseable {
     return new Table(name);
   }
 
-  /** Its keys are sorted as unsigned bytes. */
+  /** One named table in the database. Its keys are sorted by comparing them as unsigned bytes. */
   public final class Table {
     private final byte[] prefix;
     private final byte[] end;
@@ -112,7 +125,10 @@ public final class DiskTables implements AutoCloseable {
       change(() -> database.put(writes, stored(key), value));
     }
 
-    /** Writes to the file system once, instead of once for each entry. */
+    /**
+     * Stores all entries with a single write to the file system, instead of one write for each
+     * entry.
+     */
     void putAll(List<Entry> entries) {
       change(
           () -> {
@@ -133,12 +149,18 @@ public final class DiskTables implements AutoCloseable {
       return Optional.ofNullable(access(() -> database.get(stored(key))));
     }
 
-    /** For a key that is absent, this is faster than {@link #get}. */
+    /**
+     * Returns true if the table contains the key. For a key that is absent, this method is faster
+     * than {@link #get}.
+     */
     public boolean contains(byte[] key) {
       return access(() -> database.keyMayExist(stored(key), null)) && get(key).isPresent();
     }
 
-    /** The stream loads one page at a time, and need not be closed. */
+    /**
+     * Returns all entries in key order. The stream loads one page at a time, and does not need to
+     * be closed.
+     */
     public Stream<Entry> entries() {
       return between(prefix, end);
     }
@@ -176,7 +198,7 @@ public final class DiskTables implements AutoCloseable {
     }
   }
 
-  /** Lets the changes so far survive a power loss. */
+  /** Syncs the write-ahead log, so that all changes made so far survive a power loss. */
   void sync() {
     change(database::syncWal);
   }

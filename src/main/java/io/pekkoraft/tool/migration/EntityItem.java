@@ -10,17 +10,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A part of what is stored under a persistence id. The items of an id have this order: the
- * deletion, the events from the oldest, the snapshots from the newest, the durable state.
+ * One piece of the data that is stored under a persistence id, such as an event, a snapshot or a
+ * durable state.
  *
- * <p>Every source converts its rows to these, so the checks and the writes exist only once.
- * Payloads stay serialized.
+ * <p>Every source of a migration converts its rows to these items, so the code that checks and
+ * writes the data exists only once. Payloads remain serialized.
+ *
+ * <p>When all items of an id are read in one stream, as by {@link RaftStorage#read}, they have this
+ * order: the deletion, the events from oldest to newest, the snapshots from newest to oldest, and
+ * the durable state.
  */
 public sealed interface EntityItem {
-  /** For messages, such as "event 7". */
+  /** Returns a description of the item for use in messages, such as "event 7". */
   String name();
 
-  /** The size of the payload and the metadata. */
+  /** Returns the combined size of the item's payload and metadata, in bytes. */
   default int bytes() {
     return 0;
   }
@@ -45,7 +49,10 @@ public sealed interface EntityItem {
     return this instanceof Snapshot ? Part.SNAPSHOTS : Part.STATE;
   }
 
-  /** The sequence number or the revision. */
+  /**
+   * Returns the sequence number of an event, snapshot or deletion, the revision of a durable state,
+   * or the {@code deletedTo} of a {@link Head}.
+   */
   default long number() {
     if (this instanceof Event event) {
       return event.value.sequenceNr();
@@ -59,7 +66,9 @@ public sealed interface EntityItem {
     return this instanceof Deletion deletion ? deletion.sequenceNr : ((State) this).revision;
   }
 
-  /** Encodes it for a {@link DiskTables}. Equal items give equal bytes. */
+  /**
+   * Encodes this item for storage in {@link DiskTables}. Equal items are encoded as equal bytes.
+   */
   default RecordOutput write(RecordOutput out) {
     if (this instanceof Event event) {
       return out.number('e').event(event.value);
@@ -92,9 +101,17 @@ public sealed interface EntityItem {
     };
   }
 
-  /** The events up to this number are deleted, and their numbers must not be used again. */
+  /**
+   * Records that the events up to and including {@code sequenceNr} have been deleted, and that
+   * their sequence numbers must not be reused. A source may also emit a deletion after an event
+   * that still exists: see {@link SourceRow}.
+   */
   record Deletion(long sequenceNr) implements EntityItem {
-    /** Both stores record a deletion only for an event that they have held. */
+    /**
+     * Returns a dummy event with the sequence number of this deletion. The event store and
+     * pekko-persistence-jdbc can record a deletion only for an event that they have stored, so a
+     * migration writes this event and marks it as deleted.
+     */
     public EventRecord placeholder() {
       return EventRecord.placeholder(sequenceNr);
     }
@@ -106,12 +123,16 @@ public sealed interface EntityItem {
   }
 
   /**
-   * The numbers of an exported id, which precede its events. The offset of its row may be 0.
+   * The head record of an entity in an export file, that is, the entity's sequence numbers. This
+   * item precedes the entity's events. The offset of its {@link SourceRow} may be 0.
    *
+   * @param deletedTo the sequence number up to which the events have been deleted
+   * @param erasedAt the sequence number that the last deletion of the whole entity used up, or 0
+   * @param exists false if the whole entity has been deleted and not written since
    * @see io.pekkoraft.internal.store.ImportRequests.ImportHead
    */
   record Head(long deletedTo, long erasedAt, boolean exists) implements EntityItem {
-    /** Of an id that has never had a deletion. */
+    /** The head record of an entity from which nothing has ever been deleted. */
     public static final Head PLAIN = new Head(0, 0, true);
 
     @Override
@@ -145,7 +166,9 @@ public sealed interface EntityItem {
   }
 
   /**
-   * @param tag empty if there is none
+   * The current revision of a durable state.
+   *
+   * @param tag the state's tag, or the empty string if the state has no tag
    */
   record State(long revision, long timestamp, Payload payload, String tag) implements EntityItem {
     @Override
@@ -159,7 +182,10 @@ public sealed interface EntityItem {
     }
   }
 
-  /** Only an export has it: pekko-persistence-jdbc keeps no row for a deleted state. */
+  /**
+   * The tombstone of a deleted durable state. Only the event store and its exports contain this
+   * item, because pekko-persistence-jdbc keeps no row for a deleted state.
+   */
   record DeletedState(long revision, long timestamp, String tag) implements EntityItem {
     @Override
     public String name() {

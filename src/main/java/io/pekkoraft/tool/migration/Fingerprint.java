@@ -6,12 +6,16 @@ import io.pekkoraft.internal.store.RecordOutput;
 import java.util.List;
 
 /**
- * Identifies the rows of one persistence id, so that a run can tell what has changed without
- * keeping or comparing the rows. Any insertion, update or deletion changes it.
+ * A compact summary of the rows (events, snapshots and durable state) of one persistence id. An
+ * import can be run repeatedly while the old application is still writing. By comparing
+ * fingerprints, a run detects which ids have changed since the previous run, without keeping or
+ * comparing the rows themselves. Inserting, updating or deleting a row changes the fingerprint.
  *
- * <p>The hashes of the rows are summed, not chained. So a database can compute the sum in any
- * order, and the fingerprint of the events 1 to 100 plus that of 101 to 103 is that of 1 to 103. If
- * that equation fails, one of the first 100 has changed.
+ * <p>The hashes of the rows are summed rather than chained, so a database can compute the sum in
+ * any order, and fingerprints can be added. For example, the fingerprint of the events 1 to 100
+ * plus the fingerprint of the events 101 to 103 equals the fingerprint of the events 1 to 103. If
+ * this equation does not hold for a fingerprint that was recorded earlier, one of the first 100
+ * events has changed.
  */
 public record Fingerprint(Rows events, Rows snapshots, Rows state) {
   public static final Fingerprint NONE = new Fingerprint(Rows.NONE, Rows.NONE, Rows.NONE);
@@ -23,10 +27,14 @@ public record Fingerprint(Rows events, Rows snapshots, Rows state) {
   }
 
   /**
-   * @param last the highest sequence number or revision
-   * @param count without the rows that are marked as deleted
-   * @param hash the sum of the rows' hashes, so that later rows can be added
-   * @param maxBytes of the largest row, which decides how many are read at once
+   * The fingerprint of the rows in one {@link Part}: the events, the snapshots or the durable
+   * state.
+   *
+   * @param last the highest sequence number or revision, or -1 if there are no rows
+   * @param count the number of rows, excluding rows that only record a deletion of events or the
+   *     entity's sequence numbers
+   * @param hash the sum of the rows' hashes, to which the hashes of later rows can be added
+   * @param maxBytes the size of the largest row, which determines how many rows are fetched at once
    */
   public record Rows(long last, long count, long hash, long maxBytes) {
     static final Rows NONE = new Rows(-1, 0, 0, 0);
@@ -81,7 +89,10 @@ public record Fingerprint(Rows events, Rows snapshots, Rows state) {
     };
   }
 
-  /** Whether the event store has reached exactly these numbers. */
+  /**
+   * Returns true if the highest sequence number and the state revision that the event store reports
+   * for an id equal the numbers in this fingerprint.
+   */
   boolean matches(IdSummary head) {
     return head.highestSequenceNr() == Math.max(0, events.last)
         && head.revision() == Math.max(0, state.last);

@@ -8,10 +8,13 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Pairs the fingerprint that each id has in the source with the one that it has in the target.
+ * Pairs the {@link Fingerprint} that each persistence id has in the source of an import with the
+ * fingerprint that the id has in the target. Each pair is emitted as an {@link IdChange}, from
+ * which {@link ImportPlan} decides what to copy.
  *
- * <p>A lookup on disk for each id would lengthen the final copy, during which the application is
- * stopped. Both sides are sorted by id, so this is a merge join, which reads each side once.
+ * <p>Looking up each id on disk would lengthen the final run of the import, during which the
+ * application is stopped. Because both sides are sorted by id, this class performs a merge join
+ * instead, which reads each side once.
  */
 final class FingerprintJoin {
   private final Iterator<OfId> target;
@@ -26,7 +29,10 @@ final class FingerprintJoin {
     advance();
   }
 
-  /** See {@link SourceIndex#scan}. */
+  /**
+   * Adds a fingerprint from the scan of the source. The ids must arrive in the order that {@link
+   * SourceIndex#scan} specifies. Consecutive fingerprints with the same id are summed.
+   */
   void add(String nextId, Fingerprint rows) {
     if (!nextId.equals(id)) {
       CopyFailures.require(precedes(id, nextId), "The source has not sorted its persistence ids.");

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A map on disk from persistence ids to fingerprints. Thread-safe. */
+/**
+ * An on-disk map from persistence ids to their {@link Fingerprint}s. An import uses such maps to
+ * record what it has copied and what it must remove from the target. This class is thread-safe.
+ */
 record FingerprintTable(DiskTables.Table table) {
   record OfId(String id, Fingerprint value) {}
 

@@ -7,11 +7,13 @@ import io.pekkoraft.tool.migration.SourceIndex.Range;
 import java.util.List;
 
 /**
- * How one persistence id differs between the target and the source. A side that lacks the id has
- * {@link Fingerprint#NONE}.
+ * The fingerprints that one persistence id has in the target and in the source of an import. Their
+ * difference determines which rows must be copied. A side that does not contain the id has {@link
+ * Fingerprint#NONE}.
  *
- * @param inTarget the rows that the target has, or, once an {@link ImportPlan} is complete, keeps
- * @param inSource the rows that the scan of the source has found
+ * @param inTarget the fingerprint of the rows in the target. Once the {@link ImportPlan} is
+ *     complete, it covers only the rows that the target will keep
+ * @param inSource the fingerprint of the rows that the scan of the source has found
  */
 record IdChange(String id, Fingerprint inTarget, Fingerprint inSource) {
   static IdChange decode(DiskTables.Entry entry) {
@@ -23,7 +25,10 @@ record IdChange(String id, Fingerprint inTarget, Fingerprint inSource) {
     return inSource.write(inTarget.write(new RecordOutput().text(id))).toArray();
   }
 
-  /** The change that remains if the target keeps only these rows. */
+  /**
+   * Returns a copy of this change in which the target keeps only the rows with the given
+   * fingerprint.
+   */
   IdChange keeping(Fingerprint rows) {
     return new IdChange(id, rows, inSource);
   }
@@ -32,7 +37,11 @@ record IdChange(String id, Fingerprint inTarget, Fingerprint inSource) {
     return inSource.events().count() - inTarget.events().count();
   }
 
-  /** For each id that differs in a part, the rows after the last one that the target has. */
+  /**
+   * Returns the ranges of rows to read from the source for one part (events, snapshots or durable
+   * state). There is one range for each id whose two fingerprints differ in that part. The range
+   * starts after the last row that the target has.
+   */
   static List<Range> missingRows(Part part, List<IdChange> changes) {
     return changes.stream()
         .filter(it -> !it.inTarget.of(part).equals(it.inSource.of(part)))

@@ -6,17 +6,24 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * What the earlier runs of an import have copied, on the disk of the copying node. Without it,
- * everything is copied again.
+ * Records what the earlier runs of a {@link JournalImport} have copied, so that a later run copies
+ * only the changes. The log is stored on the disk of the node that performs the copy. If the log is
+ * lost, everything is copied again.
  *
- * <p>The log describes one target in one state, and would be wrong for a store that was replaced or
- * written since. So an unfinished import puts a random mark into both, and a finished one records
- * the last offsets of the store. The log counts only while one of them matches.
+ * <p>The log describes one particular target in one particular state, and would be wrong for an
+ * event store that has since been replaced or written to. To detect this case, an unfinished import
+ * stores a random identifier, the <em>mark</em>, both in the log and in the event store. A finished
+ * import removes the mark from the event store, and records the store's last offsets in the log
+ * instead. The log is valid only while the mark or the offsets match.
  *
- * @param mark is in the event store while the import is unfinished: see {@link RaftStorage#mark}
- * @param source see {@link MigrationSource#identity}
- * @param isEndInDoubt whether the last run seems to have been killed right after it removed the
- *     mark. That write might also be an application's, so the next run must not change any id
+ * @param store the durable tables that contain the log
+ * @param mark the identifier of this import, which the event store contains while the import is
+ *     unfinished (see {@link RaftStorage#mark})
+ * @param source the {@link MigrationSource#identity} of the journal that is being copied
+ * @param server the {@link MigrationSource#server} from which the current run reads
+ * @param isEndInDoubt true if the previous run appears to have been killed immediately after it
+ *     removed the mark, before it could record the final offsets. The unrecorded write could also
+ *     have come from an application, so the current run must not change any persistence id
  */
 record ImportLog(
     DiskTables store, String mark, String source, String server, boolean isEndInDoubt) {
@@ -27,9 +34,11 @@ record ImportLog(
   private static final String HEADERS = "headers";
 
   /**
-   * Returns the log of the earlier runs into a target, or a new one.
+   * Returns the log of the earlier runs into the target if that log is still valid. Otherwise
+   * returns a new log, provided that the target is empty or is marked as an unfinished import.
    *
-   * @throws IllegalStateException if the target has other data
+   * @throws IllegalStateException if the target contains data that an application may have written,
+   *     or a copy of a different source
    */
   static ImportLog of(DiskTables store, RaftStorage target, MigrationSource source) {
     var mark = target.mark();
@@ -66,15 +75,20 @@ record ImportLog(
         store, UUID.randomUUID().toString(), source.identity(), source.server(), false);
   }
 
-  /** Invariant: if an id is in the event store, it has exactly the rows of its fingerprint. */
+  /**
+   * Returns the fingerprints of the persistence ids that have been copied. Invariant: if an id is
+   * both in this table and in the event store, the event store contains exactly the rows that the
+   * id's fingerprint describes.
+   */
   FingerprintTable copied() {
     return new FingerprintTable(store.table(mark));
   }
 
   /**
-   * Makes the log durable, with all changes of its tables.
+   * Makes the log durable, including all changes to the table of copied ids.
    *
-   * @param finishedAt the last offsets of the groups if all is copied; otherwise empty
+   * @param finishedAt the last offset of each of the target's Raft groups if the copy is complete,
+   *     and otherwise an empty list
    */
   void save(RaftStorage target, List<Long> finishedAt) {
     var header =

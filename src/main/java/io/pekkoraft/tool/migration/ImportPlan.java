@@ -13,35 +13,39 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides for each persistence id what a run of an {@link JournalImport} must remove from the
+ * Decides, for each persistence id, what one run of a {@link JournalImport} must remove from the
  * target and copy from the source. Making a plan changes neither side, so it also serves as the dry
  * run.
  *
- * <p>It takes two steps. The first compares the fingerprints of both sides, and so finds the ids
- * that differ. The second reads only the rows of these ids that follow the copied ones. If their
- * fingerprint adds up with the target's to that of the source, the copied rows are still valid.
+ * <p>Planning has two steps. The first step compares the {@link Fingerprint}s of both sides to find
+ * the ids that differ. For these ids, the second step reads only the rows that follow the rows
+ * already copied. If the fingerprint of the new rows plus the target's fingerprint equals the
+ * source's fingerprint, the rows already copied are still valid.
  *
  * <pre>
- * since the last run, the source has      the run removes    and copies
- * the same rows                           nothing            nothing
- * a new id, or more events or snapshots   nothing            the new rows
- * changed or deleted a snapshot           the snapshots      all snapshots, and new events
- * changed or deleted an event             the id             the id
- * another durable state                   the id             the id
- * no row of the id any more               the id             nothing
+ * change in the source since the last run   the run removes    and then copies
+ * no change                                 nothing            nothing
+ * a new id, or more events or snapshots     nothing            the new rows
+ * a snapshot was changed or deleted         the snapshots      all snapshots, and new events
+ * an event was changed or deleted           the whole id       the whole id
+ * the durable state has changed             the whole id       the whole id
+ * the id no longer has any rows             the whole id       nothing
  * </pre>
  *
- * <p>The lists of ids are on disk, because a source may have more ids than the heap can hold.
+ * <p>The lists of ids are kept on disk, because a source may have more ids than the heap can hold.
  */
 final class ImportPlan {
-  /** A check holds no rows in memory, so more ids can share a query than in the copy. */
+  /**
+   * The maximum number of persistence ids that are checked in one query. The check holds no rows in
+   * memory, so this limit can be higher than the limit for copying.
+   */
   private static final int IDS_PER_CHECK = 512;
 
   private final SourceIndex source;
   private final ScanContext scan;
   private final PassRunner passes;
 
-  /** The {@link IdChange} of each id that has rows to copy. */
+  /** The {@link IdChange} of each persistence id that has rows to copy, keyed by the id. */
   private final DiskTables.Table changes;
 
   private final FingerprintTable outdatedIds;
@@ -59,10 +63,12 @@ final class ImportPlan {
   }
 
   /**
-   * Reads both sides.
+   * Makes a plan by reading the source and the target.
    *
-   * @param tables the temporary ones of this run, in which the plan stays
-   * @throws IllegalStateException if the target may be in use, or with all obstacles of the source
+   * @param tables the temporary tables of this run, in which the plan is stored
+   * @throws IllegalStateException if an application may have written to the target, or if the
+   *     source has problems that prevent the copy. In the second case, the message lists every kind
+   *     of problem that was found
    */
   static ImportPlan make(
       SourceIndex source,
@@ -82,7 +88,10 @@ final class ImportPlan {
     return plan;
   }
 
-  /** The first step. The target is listed while the source begins its scan, which saves time. */
+  /**
+   * Performs the first step of planning, which finds the ids whose fingerprints differ. To save
+   * time, the target is listed on another thread while the source starts its scan.
+   */
   private void findChangedIds(Supplier<FingerprintTable> listTarget) {
     var comparison =
         CompletableFuture.supplyAsync(() -> new FingerprintJoin(listTarget.get(), this::classify));
@@ -92,8 +101,9 @@ final class ImportPlan {
   }
 
   /**
-   * Returns the ids of the target whose rows the log knows. The others, such as those that an
-   * interrupted run was writing, are outdated.
+   * Returns the fingerprints of the target's ids that match their entries in the import log. All
+   * other ids of the target, such as the ids that an interrupted run was writing, are scheduled for
+   * removal.
    */
   private FingerprintTable listTarget(RaftStorage target, ImportLog log, DiskTables tables) {
     var known = new FingerprintTable(tables.table("held"));
@@ -124,7 +134,10 @@ final class ImportPlan {
     changes.put(DiskTables.key(change.id()), change.encode());
   }
 
-  /** The second step: decides which rows of the target stay, and checks those that are to come. */
+  /**
+   * Performs the second step of planning for a chunk of changed ids. It decides which rows the
+   * target keeps, and validates the rows that will be copied.
+   */
   private void check(List<IdChange> chunk) {
     var byIsNew =
         chunk.stream()
@@ -151,7 +164,11 @@ final class ImportPlan {
     }
   }
 
-  /** Tells whether the copied rows of an id and the later ones are together all its rows. */
+  /**
+   * Reads the new rows of the given ids from the source, and returns a test for whether an id has
+   * only gained rows in the given part. The test passes if the fingerprints of the copied rows and
+   * of the new rows add up to the source's fingerprint.
+   */
   private Predicate<IdChange> hasOnlyGainedRows(Part part, List<IdChange> chunk) {
     var later = new HashMap<String, Rows>();
     source.read(
@@ -166,32 +183,42 @@ final class ImportPlan {
             .equals(change.inSource().of(part));
   }
 
-  /** The ids that have rows to copy. */
+  /** Returns the change of each persistence id that has rows to copy. */
   Stream<IdChange> changes() {
     return changes.entries().map(IdChange::decode);
   }
 
-  /** Runs a pass over the {@link #changes}, on several threads. */
+  /**
+   * Splits the {@link #changes} into chunks of at most {@code chunkIds} ids, and applies the action
+   * to the chunks on several threads.
+   *
+   * @param pass the name under which the progress is displayed
+   */
   void forEachChunk(String pass, int chunkIds, Consumer<List<IdChange>> action) {
     passes.forEachChunk(pass, changedIds, changes(), IdChange::missingEvents, chunkIds, action);
   }
 
-  /** The number of {@link #changes}. */
+  /** Returns the number of persistence ids that have rows to copy. */
   long changedIds() {
     return changedIds;
   }
 
-  /** The ids to remove from the target. */
+  /** Returns the persistence ids that must be removed from the target completely. */
   FingerprintTable outdatedIds() {
     return outdatedIds;
   }
 
-  /** The ids whose snapshots are to be removed, while their events stay. */
+  /**
+   * Returns the persistence ids whose snapshots must be removed from the target, while their events
+   * are kept.
+   */
   FingerprintTable outdatedSnapshots() {
     return outdatedSnapshots;
   }
 
-  /** Counts the rows of the ids that are equal on both sides. */
+  /**
+   * Returns the totals of the persistence ids that are already equal in the source and the target.
+   */
   CopyTotals unchanged() {
     return unchanged;
   }

@@ -11,7 +11,9 @@ import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Keeps the nodes of a migration and those of a running application out of each other's cluster.
+ * A configuration check for joining a Pekko Cluster, which prevents the nodes of a migration and
+ * the nodes of a running application from forming one cluster. {@link MigrationNode#startForCopy}
+ * installs the check, which rejects any node that is not configured as a migration node.
  */
 public final class JoinCheck extends JoinConfigCompatChecker {
   @Override

@@ -13,36 +13,42 @@ import java.util.function.Function;
 import org.apache.pekko.Done;
 
 /**
- * One run of the copy from another journal, the {@link MigrationSource}, into the event store. Runs
- * can be repeated while the old application works, so that it has to stop only for a short last
- * one.
+ * One run of an import, which copies the data of another journal (the {@link MigrationSource}) into
+ * the event store (the target). Runs can be repeated while the old application is still working, so
+ * that the application has to be stopped only for a short final run.
  *
- * <p>Copying everything at once would stop the application for the whole copy. Copying only the
- * rows above the highest copied offset would lose data: a transaction may commit a lower offset
- * later, and a deletion leaves no row to find.
+ * <p>Copying everything in one run would stop the application for the duration of the whole copy.
+ * Copying only the rows above the highest offset copied so far would lose data, because a
+ * transaction may commit a lower offset later, and a deletion leaves no row to find.
  *
- * <p>So the {@link ImportLog} keeps a {@link Fingerprint} of the rows that were copied for each
- * persistence id, and each run compares it with that of the source:
+ * <p>Instead, the {@link ImportLog} keeps a {@link Fingerprint} of the rows that were copied for
+ * each persistence id, and each run compares it with the id's fingerprint in the source:
  *
  * <ol>
- *   <li>{@link #plan} finds the ids that differ, and checks their rows. See {@link ImportPlan}.
- *   <li>{@link #copy} marks the target as unfinished, which keeps the application off it. It
- *       removes the ids whose copied rows have changed, and copies what is then missing.
- *   <li>{@link #finish} is the copy of the last run. It also checks that neither side has changed
- *       meanwhile, and then removes the mark.
+ *   <li>{@link #plan} finds the ids that differ, and validates their rows. See {@link ImportPlan}.
+ *   <li>{@link #copy} marks the target as an unfinished import, which prevents the application from
+ *       starting on it. It removes the ids whose copied rows have changed in the source, and then
+ *       copies the missing rows.
+ *   <li>The final run calls {@link #finish} instead of {@code copy}. After copying, it verifies
+ *       that neither side has been changed by another process during the run, and then removes the
+ *       mark.
  * </ol>
  *
- * <p>For example, a first run copies 1 000 000 ids with 100 events each. Then {@code Cart|1} gets
- * the events 101 to 103, and {@code Cart|2} deletes its events up to 40. The next run appends 3
- * events to {@code Cart|1}, removes {@code Cart|2} and copies its remaining 60 events, and writes
- * nothing for the other 999 998 ids.
+ * <p>For example, a first run copies 1 000 000 ids with 100 events each. Then {@code Cart|1}
+ * persists the events 101 to 103, and {@code Cart|2} deletes its events up to 40. The next run
+ * appends 3 events to {@code Cart|1}, removes {@code Cart|2} and copies its remaining 60 events,
+ * and writes nothing for the other 999 998 ids.
  *
- * <p>Because a run may remove data, it accepts only a target that no application has written: one
- * that is empty, is marked as unfinished, or has not changed since an import finished. A run may be
- * killed at any point; the next one copies the ids again that it was writing.
+ * <p>Because a run may remove data, it accepts only a target to which no application has written.
+ * The target must be empty, be marked as an unfinished import, or be unchanged since an import
+ * finished. A run may be killed at any point. The next run then copies again the ids that the
+ * killed run was going to change.
  */
 public final class JournalImport implements AutoCloseable {
-  /** Ids are written in chunks, because a round trip for each would take longer than the work. */
+  /**
+   * The maximum number of persistence ids that are written or removed together. With one id at a
+   * time, the round trips would take longer than the work itself.
+   */
   private static final int IDS_PER_WRITE = 64;
 
   private final MigrationSource source;
@@ -53,13 +59,19 @@ public final class JournalImport implements AutoCloseable {
   private final ImportPlan plan;
   private final PassRunner passes;
 
-  /** They hold the plan and what the source has sorted, and are deleted with this run. */
+  /**
+   * The tables that hold the plan and the rows that the source has sorted. They are deleted when
+   * this run is closed.
+   */
   private final DiskTables temporaryTables;
 
-  /** Of the ids that are unchanged, or that this run has copied. */
+  /** The totals of the persistence ids that are unchanged or that this run has copied so far. */
   private CopyTotals totals;
 
-  /** Whether the copy has read other rows than the plan has seen. Only the last run minds that. */
+  /**
+   * True if the rows that were copied differ from the rows that the plan saw. This is an error only
+   * in the final run, during which the application must be stopped.
+   */
   private volatile boolean hasSourceChanged;
 
   private JournalImport(
@@ -83,9 +95,11 @@ public final class JournalImport implements AutoCloseable {
   }
 
   /**
-   * Finds what is to be done, and does not change the target. Only one run may be open on a node.
+   * Starts a run by determining what must be removed and copied, without changing the target. Only
+   * one run may be open on a node at a time.
    *
-   * @throws IllegalStateException with all obstacles
+   * @throws IllegalStateException if the copy is not possible. The message lists the problems that
+   *     were found
    */
   public static JournalImport plan(
       MigrationSource source, RaftStorage target, RowRules rules, PassRunner passes) {
@@ -116,19 +130,23 @@ public final class JournalImport implements AutoCloseable {
     }
   }
 
-  /** The number of ids that have new or changed rows. */
+  /** Returns the number of persistence ids that have new or changed rows. */
   public long changedIds() {
     return plan.changedIds();
   }
 
-  /** Copies while the application may run, and leaves the target marked as unfinished. */
+  /**
+   * Executes the plan, and leaves the target marked as an unfinished import. The old application
+   * may continue to write to the source meanwhile.
+   */
   public CopyTotals copy() {
     return CopyFailures.explained(
         CopyFailures.INCOMPLETE,
         () -> {
           target.setMark(log.mark());
           forgetIdsThatWillChange();
-          // All removals come first, because another id may have got the offset of a removed event.
+          // Perform all removals before copying, because the source may have reused the offset of a
+          // removed event for another id.
           remove("removing changed ids", plan.outdatedIds(), target::purge);
           remove("removing old snapshots", plan.outdatedSnapshots(), target::deleteSnapshots);
           source.prepare(target);
@@ -138,8 +156,9 @@ public final class JournalImport implements AutoCloseable {
   }
 
   /**
-   * After a kill, it is unknown which rows these ids have. So the log forgets them durably before
-   * the first write, and the next run removes each id that the log does not know.
+   * Durably removes the ids that this run will change from the import log, before the first write
+   * to these ids. If the run is killed, it is unknown which rows the target has for them. The next
+   * run then removes them from the target, as it does with every id that is not in the log.
    */
   private void forgetIdsThatWillChange() {
     var copied = log.copied();
@@ -161,7 +180,11 @@ public final class JournalImport implements AutoCloseable {
         chunk -> CompletionStages.all(chunk.stream().map(OfId::id).map(removal).toList()).join());
   }
 
-  /** Records the rows that were really read, so the next run notices what has changed meanwhile. */
+  /**
+   * Copies the missing rows of a chunk of ids. The import log records the fingerprints of the rows
+   * that were actually read, rather than the planned fingerprints, so that the next run detects
+   * what has changed in the meantime.
+   */
   private void copyChunk(List<IdChange> chunk) {
     var copied = new HashMap<String, Fingerprint>();
     chunk.forEach(change -> copied.put(change.id(), change.inTarget()));
@@ -172,7 +195,8 @@ public final class JournalImport implements AutoCloseable {
           IdChange.missingRows(part, chunk),
           (row, rows) -> {
             var before = copied.get(row.id());
-            // Storing a deletion behind an event would delete that event too.
+            // Skip a deletion that follows an existing event, because storing it would delete that
+            // event too. Its sequence number becomes a gap in the entity's history.
             var isGap = row.item() instanceof EntityItem.Deletion && before.events().count() > 0;
             if (!isGap) {
               batch.add(scan.rules().renamed(row));
@@ -193,9 +217,11 @@ public final class JournalImport implements AutoCloseable {
   }
 
   /**
-   * Copies the rest, and lets the application start on the target.
+   * Performs the final copy, verifies the result, and removes the mark of the unfinished import, so
+   * that the application can start on the target. The old application must have been stopped.
    *
-   * @throws IllegalStateException unless both sides are equal in the end
+   * @throws IllegalStateException if the source is a standby database, or if the source and the
+   *     target are not equal after the copy
    */
   public CopyTotals finish() {
     CopyFailures.require(
@@ -209,7 +235,8 @@ public final class JournalImport implements AutoCloseable {
         () -> {
           passes.step("comparing", this::requireEqual);
           source.complete(target, scan);
-          log.save(target, target.lastOffsets()); // For a kill before the next save.
+          // Save now too, in case the process is killed before the next save.
+          log.save(target, target.lastOffsets());
           target.removeMark();
           log.save(target, target.lastOffsets());
           return totals;
@@ -217,8 +244,9 @@ public final class JournalImport implements AutoCloseable {
   }
 
   /**
-   * Each write was read back already. So both sides are equal if the target has just the ids of the
-   * log, and the source still has the rows that the plan has seen.
+   * Verifies that the source and the target are equal, without reading the copied rows again. Each
+   * write has already been read back and compared. It therefore suffices that the target contains
+   * exactly the ids in the import log, and that the source still has the rows that the plan saw.
    */
   private void requireEqual() {
     var foreign = "Another process has changed the target during the copy.";
@@ -235,7 +263,10 @@ public final class JournalImport implements AutoCloseable {
         ids.get() == totals.ids() && target.mark().equals(Optional.of(log.mark())), foreign);
   }
 
-  /** See {@link MigrationSource#continuation}. */
+  /**
+   * Returns the text that tells the operator where projections continue after the import. See
+   * {@link MigrationSource#continuation}.
+   */
   public String continuation() {
     return source.continuation(scan);
   }

@@ -21,30 +21,39 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node that runs in place of one of the application's, with its replicas but not its code.
+ * A node that a migration command starts in place of one of the application's nodes. It runs the
+ * event store's replicas in that node's data directory, but none of the application's code.
  *
- * <p>A copy must reach the replicas in the application's data directories, before any entity
- * recovers from them. So the command starts a node itself, and takes from the application's
- * configuration only the settings of the store and of the cluster.
+ * <p>The copied data must reach the replicas in the application's data directories before any
+ * entity recovers from them. The command therefore starts its own actor system, and adopts from the
+ * application's configuration only the settings of the event store and of the cluster.
  */
 public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
   private static final String PROVIDER = "pekko.actor.provider";
   private static final String METRICS_CLASS = "pekko-raft.monitoring.metrics";
   private static final String SEED_NODES = "pekko.cluster.seed-nodes";
 
-  /** Other settings may name classes of the application, such as serializers and extensions. */
+  /**
+   * The configuration paths that are adopted from the application. All other settings are ignored,
+   * because they may refer to the application's classes, such as serializers and extensions.
+   */
   private static final List<String> ADOPTED_SETTINGS =
       List.of("pekko-raft", "pekko.remote", SEED_NODES, "pekko.cluster.roles");
 
   /**
-   * @param application the unresolved settings of the application's node
-   * @throws IllegalArgumentException if they are for a cluster without seed nodes
+   * Starts a node with the application's settings for the event store and the cluster.
+   *
+   * @param application the unresolved configuration of the application's node
+   * @throws IllegalArgumentException if the configuration uses Pekko Cluster but has no seed nodes
    */
   public static MigrationNode start(Config application) {
     return create(settingsFor(application));
   }
 
-  /** Like {@link #start}, but the node accepts an unfinished import, and joins only its like. */
+  /**
+   * Starts a node like {@link #start}, except that the node accepts a data directory with an
+   * unfinished import, and forms a cluster only with other nodes that were started by this method.
+   */
   public static MigrationNode startForCopy(Config application) {
     var settings = settingsFor(application);
     if (settings.getBoolean("pekko-raft.temporary-data-dir")) {
@@ -62,7 +71,7 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
   }
 
   private static MigrationNode create(Config config) {
-    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
+    // Initialize SLF4J now, before Pekko starts to log from many threads at once.
     LoggerFactory.getILoggerFactory();
     var name = isCluster(config) ? systemName(config.getStringList(SEED_NODES)) : "migration";
     return new MigrationNode(ActorSystem.create(Behaviors.empty(), name, config));
@@ -81,12 +90,15 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
           given
               .withOnlyPath(path)
               .withoutPath(METRICS_CLASS)
-              // A restore would take an unfinished copy for complete data.
+              // Omit the settings of the backup archive, because a restore from the archive would
+              // mistake an unfinished copy for complete data.
               .withoutPath("pekko-raft.archive")
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);
     }
-    for (var queue : ReliableDeliveryCheck.QUEUES) { // This node runs no producer.
+    // Override the request timeout of Reliable Delivery, which ReliableDeliveryCheck validates,
+    // because this node runs no producer.
+    for (var queue : ReliableDeliveryCheck.QUEUES) {
       config = config.withValue(queue + ".request-timeout", ConfigValueFactory.fromAnyRef("0s"));
     }
     return ArteryTls.configure(
@@ -98,11 +110,13 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
   }
 
   /**
-   * Waits until all nodes with replicas take part in the migration, and describes them. Call it
-   * when the groups are placed.
+   * Waits until every node that hosts a replica has joined the migration's cluster and is
+   * reachable. Call this method after the replicas of the Raft groups have been assigned to nodes.
    *
-   * @throws IllegalStateException if a node is missing: it may run the application, or start it on
-   *     an unfinished copy
+   * @return a description of the nodes and of this node's data directory, to show to the operator
+   * @throws IllegalStateException if a node is still missing after {@code
+   *     pekko-raft.persistence.timeout}. Such a node might be running the application, or might
+   *     later start it on an unfinished copy
    */
   public String awaitAllNodes() throws InterruptedException {
     var config = system.settings().config();

@@ -1,47 +1,66 @@
 package io.pekkoraft.tool.migration;
 
 /**
- * Another journal, which an {@link JournalImport} copies and never changes. A new kind of journal
- * implements {@link RowSource}.
+ * Another journal, whose data a {@link JournalImport} copies into the event store. The import never
+ * modifies the source. To support a new kind of journal, implement the simpler {@link RowSource}.
+ *
+ * <p>An import may consist of several runs. The earlier runs copy while the old application is
+ * still working, and the <em>final run</em> copies the rest after the application has been stopped.
  */
 public interface MigrationSource extends AutoCloseable {
   /**
-   * Names the journal, without secrets, such as "keyspace shop of cluster east". A target that
-   * holds a copy of another identity is refused.
+   * Returns a description that identifies the journal and contains no secrets, such as "keyspace
+   * shop of cluster east". The import rejects a target that holds a copy of a source with a
+   * different identity.
    */
   String identity();
 
   /**
-   * Tells the servers of two tenants apart, whose tables have one identity. It may change until a
-   * copy has finished, as from a standby to the primary.
+   * Returns a description of the database server, which distinguishes the servers of two tenants
+   * whose tables have the same {@link #identity}. The server may change between runs until the
+   * import has finished, for example from a standby to the primary.
    */
   default String server() {
     return "";
   }
 
-  /** Begins a run. */
+  /** Starts a run, and returns the index through which that run reads the source. */
   SourceIndex index(ScanContext scan);
 
-  /** Whether it is a replica that may lack the last writes. The final copy refuses it. */
+  /**
+   * Returns true if the source is a database replica that may be missing the latest writes. The
+   * final run rejects such a source.
+   */
   default boolean isStandby() {
     return false;
   }
 
-  /** Whether a source without entities is no sign of a mistake. It is asked after the scan. */
+  /**
+   * Returns true if this source may legitimately contain no entities. Otherwise the import treats
+   * an empty source as a configuration mistake. This method is called after the source has been
+   * scanned.
+   */
   default boolean mayLackEntities() {
     return false;
   }
 
-  /** Writes what must precede the entities, in each run. The target is marked as unfinished. */
+  /**
+   * Writes the data that must be in the target before the entities are copied. This method is
+   * called in each run, after the target has been marked as an unfinished import.
+   */
   default void prepare(RaftStorage target) {}
 
   /**
-   * Writes what belongs to no entity, at the end of the final copy. The target is still marked as
-   * unfinished, so the next run calls this again after an interruption.
+   * Writes the data that belongs to no entity, at the end of the final run. The target is still
+   * marked as an unfinished import, so if the run is interrupted, the next final run calls this
+   * method again.
    */
   default void complete(RaftStorage target, ScanContext scan) {}
 
-  /** Tells the operator where projections continue, after the final copy. */
+  /**
+   * Returns the text that tells the operator, after the final run, from which offsets the
+   * projections continue.
+   */
   default String continuation(ScanContext scan) {
     return "Projections continue from their stored offsets.";
   }

@@ -4,12 +4,17 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Keyset pagination as a lazy stream. */
+/**
+ * Presents keyset pagination as a lazy stream, so that a migration can read a large result without
+ * loading all of it into memory. Each page is requested with the last element of the previous page.
+ */
 public final class Paging {
   private Paging() {}
 
   /**
-   * @param after loads the page that follows an element; an empty page is the end
+   * Returns a stream of the elements of {@code first} and of all following pages.
+   *
+   * @param after loads the page that follows the given element. An empty page completes the stream
    */
   public static <T> Stream<T> stream(List<T> first, Function<T, List<T>> after) {
     return Stream.iterate(
@@ -17,7 +22,10 @@ public final class Paging {
         .flatMap(List::stream);
   }
 
-  /** Unlike with {@code flatMap}, an iterator over the result does not buffer a whole part. */
+  /**
+   * Concatenates streams. Unlike with {@code flatMap}, an iterator over the result does not buffer
+   * all elements of one of the streams.
+   */
   public static <T> Stream<T> concat(List<Stream<T>> parts) {
     return parts.stream().reduce(Stream.empty(), Stream::concat);
   }

@@ -15,38 +15,53 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Runs the passes of a migration, such as checking or copying, and shows their progress. A pass
- * visits the persistence ids.
+ * Runs the passes of a migration and reports their progress. A <em>pass</em>, such as checking or
+ * copying, applies one action to a set of persistence ids.
  *
- * <p>One id at a time would mostly wait for the database and for commits. So a pass works on 16
- * chunks of ids at once, and takes the next chunk only when a thread is free, which bounds the
- * heap.
+ * <p>A pass that processed one id at a time would spend most of its time waiting for the database
+ * and for commits. A pass therefore splits the ids into chunks, and processes 16 chunks
+ * concurrently. It submits the next chunk only when a thread is free, which bounds the heap usage.
  */
 public record PassRunner(Progress progress) {
-  /** The chunks that are processed at a time, each with a connection to the database. */
+  /**
+   * The number of chunks that are processed concurrently. Each thread may use its own connection to
+   * the database.
+   */
   private static final int THREADS = 16;
 
-  /** A chunk has fewer ids if they have more rows than this on average. */
+  /**
+   * The average number of rows per id that a full chunk may have. If the ids have more rows, the
+   * chunk contains fewer ids.
+   */
   private static final int ROWS_PER_ID = 32;
 
-  /** Its methods are called one at a time. */
+  /**
+   * Receives the progress of the passes, in order to display it. The methods are never called
+   * concurrently.
+   */
   public interface Progress {
     void begin(String pass, long ids);
 
-    /** One more id is done. */
+    /** Reports that one more persistence id has been processed. */
     void advance();
 
     default void end() {}
   }
 
-  /** Concerns only one id, so the pass goes on. */
+  /**
+   * Signals a problem that affects only one persistence id. The pass continues with the other
+   * chunks, and then fails with the messages of all obstacles.
+   */
   public static final class Obstacle extends RuntimeException {
     public Obstacle(String message) {
       super(message, null, false, false);
     }
   }
 
-  /** Shows a pass whose length is not known. */
+  /**
+   * Runs an action whose amount of work is not known in advance, and reports it as a pass with a
+   * single step.
+   */
   void step(String pass, Runnable action) {
     progress.begin(pass, 1);
     try {
@@ -62,12 +77,17 @@ public record PassRunner(Progress progress) {
   }
 
   /**
-   * Stops at the first failure that is no {@link Obstacle}. No action is still running when it
-   * returns.
+   * Splits the ids into chunks, and applies the action to the chunks on several threads. The pass
+   * stops at the first failure that is not an {@link Obstacle}. When this method returns or throws,
+   * no action is still running.
    *
-   * @param rows how many an id has, so that long histories are spread over the threads
-   * @param chunkIds the most ids in a chunk
-   * @throws IllegalStateException with all obstacles
+   * @param pass the name under which the progress is displayed
+   * @param count the total number of ids, for the progress display
+   * @param rows returns the number of rows that an id has, so that ids with long histories are
+   *     spread over the threads
+   * @param chunkIds the maximum number of ids in a chunk
+   * @throws IllegalStateException if any action threw an {@code Obstacle}. The message lists all
+   *     obstacles
    */
   <T> void forEachChunk(
       String pass,

@@ -13,14 +13,18 @@ import java.util.Set;
 import org.apache.pekko.persistence.serialization.MessageFormats;
 
 /**
- * Opens the envelopes of Pekko Persistence, which older schemas store as one blob. Pekko's own
- * serializers would need the application's classes. Akka has written the same formats since 2.4.
+ * Decodes the envelopes in which Pekko Persistence wraps a serialized event or snapshot. The older
+ * schemas of the JDBC and Cassandra plugins store the whole envelope as one blob. A migration
+ * cannot use Pekko's own serializers for the envelopes, because they also deserialize the payload,
+ * which requires the application's classes. Akka has written the same formats since version 2.4.
  */
 public final class PekkoEnvelopes {
   private PekkoEnvelopes() {}
 
   /**
-   * @throws IOException if the bytes are no serialized {@code PersistentRepr}
+   * Decodes the envelope of an event, and leaves the event's payload serialized.
+   *
+   * @throws IOException if the bytes are not a serialized {@code PersistentRepr}
    */
   public static EventRecord event(byte[] blob, Set<String> tags) throws IOException {
     var message = MessageFormats.PersistentMessage.parseFrom(blob);
@@ -43,8 +47,11 @@ public final class PekkoEnvelopes {
   }
 
   /**
-   * @param blob the length of a header, the header with serializer id and manifest, and the value
-   * @throws IOException if the bytes are no serialized {@code Snapshot}
+   * Extracts the serialized state from the envelope of a snapshot.
+   *
+   * @param blob the envelope, which consists of the length of the header, the header (serializer id
+   *     and manifest), and the serialized state
+   * @throws IOException if the bytes are not a serialized {@code Snapshot}
    */
   public static Payload snapshot(byte[] blob) throws IOException {
     var in = ByteBuffer.wrap(blob).order(ByteOrder.LITTLE_ENDIAN);

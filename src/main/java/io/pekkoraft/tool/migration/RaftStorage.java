@@ -59,24 +59,31 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The event store as a migration reads and writes it, through any node: one namespace with local
- * ids, or all with qualified ids. Thread-safe for different ids.
+ * The interface through which a migration reads and writes the event store, from any node. An
+ * instance covers either one namespace (the data of one persistence plugin configuration) or all
+ * namespaces. For one namespace, the persistence ids are <em>local</em>, as the application uses
+ * them. For all namespaces, they are <em>qualified</em> with their namespace. Different ids may be
+ * accessed concurrently.
  *
- * <p>The journal plugin would need the application's classes, and would assign new offsets. So this
- * class sends the store's own requests, with serialized payloads. It reads each written row back,
- * so the final copy need not compare all data while the application is stopped.
+ * <p>The journal plugin is unsuitable for a migration, because it would need the application's
+ * classes and would assign new offsets. This class therefore sends the event store's own requests,
+ * with serialized payloads. It reads back each row that it writes, so that the final run of an
+ * import does not have to compare all data while the application is stopped.
  *
- * <p>It also keeps the <em>mark</em> of an unfinished import. An application that started on half a
- * copy would recover its entities without their last events, so a node refuses to start on a marked
- * store.
+ * <p>This class also maintains the <em>mark</em> that identifies an unfinished import. An
+ * application that started on a partial copy would recover its entities without their latest
+ * events, so an application's node does not start on a marked store.
  */
 public final class RaftStorage {
   private static final int IDS_PER_PAGE = 10_000;
 
-  /** Has a durable state for each namespace with an unfinished import. */
+  /**
+   * The reserved namespace that holds the marks. It contains one durable state for each namespace
+   * whose import is unfinished.
+   */
   private static final Namespace MARKS = Namespace.MIGRATION_MARKS;
 
-  /** No real namespace has this name. */
+  /** A placeholder that stands for all namespaces. No real namespace has this name. */
   private static final Namespace ALL = new Namespace("*");
 
   private final ActorSystem<?> system;
@@ -85,7 +92,10 @@ public final class RaftStorage {
   private final Namespace namespace;
   private final Path directory;
 
-  /** Waits until each group has a leader. */
+  /**
+   * Creates an instance for one namespace. Blocks until each Raft group of the event store has a
+   * leader.
+   */
   public RaftStorage(ActorSystem<?> system, Namespace namespace) {
     var node = Node.get(system);
     node.ready().toCompletableFuture().join();
@@ -112,7 +122,13 @@ public final class RaftStorage {
     return directory.resolve(DataDirectory.MIGRATION_PROGRESS);
   }
 
-  /** Identifies the import into this namespace, while it is unfinished. */
+  /**
+   * Returns the mark that identifies the unfinished import into this namespace, or empty if there
+   * is no such import.
+   *
+   * @throws IllegalStateException if this instance covers one namespace, and an import of an
+   *     export, which covers all namespaces, is unfinished
+   */
   public Optional<String> mark() {
     CopyFailures.require(
         namespace == ALL || ask(new LoadState(MARKS.qualify(ALL.name()))).isEmpty(),
@@ -137,9 +153,10 @@ public final class RaftStorage {
   }
 
   /**
-   * Keeps the application off this node's data directory exactly while an import is unfinished.
+   * Marks this node's data directory if any namespace has an unfinished import, and otherwise
+   * removes that mark. The application does not start on a marked directory.
    *
-   * @return whether one is
+   * @return true if an import is unfinished
    */
   public boolean guardDirectory() {
     var isUnfinished = list(MARKS.prefix()).findAny().isPresent();
@@ -147,12 +164,20 @@ public final class RaftStorage {
     return isUnfinished;
   }
 
-  /** Any write to any namespace changes the result, and no other cluster has the same. */
+  /**
+   * Returns the last offset of each Raft group of the event store. The result serves as a version
+   * of the whole store: a write to any namespace changes it, and no other cluster has the same
+   * offsets.
+   */
   public List<Long> lastOffsets() {
     return askAllGroups(Watch::end).map(GroupProgress::lastOffset).toList();
   }
 
-  /** Whether just one group has written since, and its last write was in the slice of the mark. */
+  /**
+   * Returns true if the removal of the mark may have been the only write since {@link #lastOffsets}
+   * returned {@code earlierOffsets}. This is the case if exactly one Raft group has a new last
+   * offset, and that offset belongs to the slice in which the mark is stored.
+   */
   boolean mayHaveOnlyRemovedMarkSince(List<Long> earlierOffsets) {
     var now = lastOffsets();
     var slices = now.stream().filter(it -> !earlierOffsets.contains(it)).map(Offsets::sliceOf);
@@ -160,7 +185,10 @@ public final class RaftStorage {
         && slices.toList().equals(List.of(Slices.sliceOf(markId())));
   }
 
-  /** Of all namespaces. */
+  /**
+   * Returns the stored state of every projection, regardless of the namespace that the projection
+   * reads.
+   */
   public List<ProjectionState> projections() {
     return askAllGroups(slice -> new ListProjections(slice, false)).flatMap(List::stream).toList();
   }
@@ -173,7 +201,10 @@ public final class RaftStorage {
     return client.askAllGroups(ofSlice, timeout).toCompletableFuture().join().stream();
   }
 
-  /** The names of the further namespaces that have data. */
+  /**
+   * Returns the names of the other namespaces that contain data, excluding the default namespace
+   * and the reserved namespace of the marks.
+   */
   public List<String> otherNamespaces() {
     return list("@")
         .map(head -> Namespace.of(head.persistenceId()))
@@ -189,7 +220,10 @@ public final class RaftStorage {
     return heads;
   }
 
-  /** Loads one page at a time. */
+  /**
+   * Passes each persistence id that this instance covers to the action, with a summary of the id's
+   * sequence numbers. The ids are loaded one page at a time.
+   */
   void forEachHead(BiConsumer<String, IdSummary> action) {
     UnaryOperator<String> local = namespace == ALL ? id -> id : Namespace::local;
     ownHeads().forEach(head -> action.accept(local.apply(head.persistenceId()), head));
@@ -199,7 +233,11 @@ public final class RaftStorage {
     return ownHeads().findAny().isEmpty() && projections().stream().noneMatch(this::isOwn);
   }
 
-  /** An offset that a projection has stored would make it skip the imported events. */
+  /**
+   * Returns true if the projection counts as data of this namespace, because it has stored an
+   * offset and reads the namespace. Such an offset would make the projection skip the imported
+   * events. If this instance covers all namespaces, every projection counts.
+   */
   private boolean isOwn(ProjectionState projection) {
     var sources = projection.instances().stream().flatMap(it -> it.sources().stream());
     return namespace == ALL
@@ -207,7 +245,10 @@ public final class RaftStorage {
             && sources.anyMatch(feed -> namespace.contains(feed.name()));
   }
 
-  /** Keeps an application from starting on an empty target if the source is refused. */
+  /**
+   * Marks the target as an unfinished import if it is empty and has no mark yet. This prevents an
+   * application from starting on the empty target if the import then rejects the source.
+   */
   public void markIfEmpty() {
     if (mark().isEmpty() && isEmpty()) {
       setMark("unchecked");
@@ -232,8 +273,9 @@ public final class RaftStorage {
   }
 
   /**
-   * The rows of an id, in the order of {@link EntityItem}. Only events have their offsets. The
-   * stream loads one page at a time.
+   * Returns all rows of a persistence id, in the order that {@link EntityItem} describes. Only the
+   * rows of events carry their offsets; all other rows have the offset 0. The stream loads one page
+   * at a time.
    */
   public Stream<SourceRow> read(String localId) {
     var id = qualify(localId);
@@ -269,7 +311,10 @@ public final class RaftStorage {
         .toList();
   }
 
-  /** Reads a feed of this namespace to its end. */
+  /**
+   * Passes all current entries of a feed in this namespace to the action. A feed is the ordered
+   * sequence of entries that one query reads, such as the events with one tag.
+   */
   public void forEachEntry(Feed.Kind kind, String name, Consumer<FeedPage.Entry> action) {
     var query = FeedQuery.resuming(new Feed(kind, qualify(name)), 0, /* isLive= */ false);
     var reader = PluginStore.get(system).readers().open(query);
@@ -318,7 +363,13 @@ public final class RaftStorage {
     return send(new DeleteSnapshots(qualify(localId), SnapshotCriteria.ALL));
   }
 
-  /** Stores the next rows of one id and part with their offsets, reads them back, and compares. */
+  /**
+   * Stores rows with their original offsets, reads them back, and fails if the result differs from
+   * what was written.
+   *
+   * @param rows the next rows of one persistence id, all of the same part (events, snapshots or
+   *     durable state)
+   */
   CompletionStage<Done> write(List<SourceRow> rows) {
     var id = qualify(rows.get(0).id());
     var events = new ArrayList<EventRecord>();

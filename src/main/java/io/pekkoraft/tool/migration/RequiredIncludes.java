@@ -12,11 +12,21 @@ import com.typesafe.config.ConfigParseOptions;
 import java.io.File;
 import org.jspecify.annotations.Nullable;
 
-/** Treats each include as required: a missing one may have held the settings of the cluster. */
+/**
+ * Parses the application's configuration file for a migration command, and treats every {@code
+ * include} as required. The configuration library normally ignores an include that it cannot find.
+ * The command does not have the application's class path, so it could otherwise silently miss an
+ * included file that holds the cluster's settings.
+ *
+ * @param standard the default includer to which this includer delegates, or null until the
+ *     configuration library has supplied it
+ */
 public record RequiredIncludes(@Nullable ConfigIncluder standard)
     implements ConfigIncluder, ConfigIncluderFile, ConfigIncluderClasspath {
   /**
-   * @throws IllegalArgumentException if the file, or one that it includes, can't be read
+   * Parses a configuration file, without resolving its substitutions.
+   *
+   * @throws IllegalArgumentException if the file, or a file that it includes, cannot be read
    */
   public static Config parse(File file) {
     try {

@@ -6,11 +6,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects rows of one part, and writes all their ids at once, so that they share commits. */
+/**
+ * Buffers the rows that an import copies into the event store, and writes the rows of all buffered
+ * persistence ids concurrently, so that the writes share Raft commits. All rows of a batch must
+ * belong to the same part (events, snapshots or durable state).
+ */
 final class RowBatch {
   private static final int MAX_BYTES = 512 << 10;
 
-  /** More would be a large write, which is slower. */
+  /**
+   * The maximum number of rows of one persistence id in a batch. The event store would classify an
+   * append of more events as a large write ({@code Workload.LARGE_WRITE}), which is slower.
+   */
   private static final int MAX_ROWS_OF_ID = 256;
 
   private final RaftStorage target;
@@ -21,21 +28,28 @@ final class RowBatch {
     this.target = target;
   }
 
-  /** A large row is written alone. */
+  /**
+   * Adds a row, after flushing the batch if the row would exceed a limit. A row that is larger than
+   * {@link #MAX_BYTES} is therefore written alone.
+   */
   void add(SourceRow row) {
     if (bytes + row.item().bytes() > MAX_BYTES
         || rowsById.getOrDefault(row.id(), List.of()).size() == MAX_ROWS_OF_ID) {
       flush();
     }
     var rows = rowsById.computeIfAbsent(row.id(), absent -> new ArrayList<>());
-    if (row.item() instanceof EntityItem.Deletion) { // It covers the earlier ones.
+    // A later deletion includes all earlier deletions of the same id.
+    if (row.item() instanceof EntityItem.Deletion) {
       rows.removeIf(earlier -> earlier.item() instanceof EntityItem.Deletion);
     }
     rows.add(row);
     bytes += row.item().bytes();
   }
 
-  /** No write is under way when it returns or fails. */
+  /**
+   * Writes the buffered rows, and blocks until all writes have completed. No write is in flight
+   * when this method returns or throws.
+   */
   void flush() {
     CompletionStages.all(rowsById.values().stream().map(target::write).toList()).join();
     rowsById.clear();

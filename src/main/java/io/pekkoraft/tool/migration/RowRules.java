@@ -4,25 +4,37 @@ import io.pekkoraft.internal.store.SizeLimit;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 
 /**
- * What the rows of every source must fulfil, with the operator's decisions.
+ * The rules that the rows of any migration source must satisfy, together with the options by which
+ * the operator has accepted exceptions. For example, a value must not exceed the event store's size
+ * limit, and the offsets of an entity's events must ascend.
  *
- * <p>They are checked before the first write. Otherwise a copy could fail after hours, or store a
- * history that recovers differently than in the source.
+ * <p>The rules are checked before the first write. Otherwise a copy could fail after hours, or
+ * could store a history from which an entity recovers a different state than in the source.
  *
- * @param skipsOutdatedSnapshots whether a snapshot that is too large is left out if its id has a
- *     newer one
- * @param acceptsUnorderedOffsets whether an event may have a lower offset than its predecessor
- * @param renamesAkkaClasses see {@link AkkaClasses}
+ * @param findings collects the violations of the rules
+ * @param skipsOutdatedSnapshots true if a snapshot that is too large is omitted, provided that its
+ *     entity has a newer snapshot
+ * @param acceptsUnorderedOffsets true if an event may have a lower offset than the previous event
+ *     of the same entity
+ * @param renamesAkkaClasses true if the names of Akka's classes in manifests are replaced with
+ *     Pekko's names (see {@link AkkaClasses})
  */
 public record RowRules(
     SourceFindings findings,
     boolean skipsOutdatedSnapshots,
     boolean acceptsUnorderedOffsets,
     boolean renamesAkkaClasses) {
-  /** For the keys, manifests and tags beside a payload. */
+  /**
+   * The part of the event store's size limit that is reserved for the keys, manifests and tags that
+   * accompany a payload.
+   */
   private static final int MARGIN_BYTES = 64 << 10;
 
-  /** A row without its content. */
+  /**
+   * The identity, position and size of a row, without its content.
+   *
+   * @param number the row's sequence number or revision
+   */
   public record Outline(Part part, String id, long number, long offset, long bytes) {
     static Outline of(SourceRow row) {
       var item = row.item();
@@ -51,8 +63,11 @@ public record RowRules(
   }
 
   /**
-   * @param previousOffset of the id's previous row in the same part, or 0
-   * @param offsetLimit the lowest offset that is too high
+   * Checks the size, the number and the offset of a row, and reports any violation to the findings.
+   *
+   * @param previousOffset the offset of the previous event of the same persistence id, or 0 if
+   *     there is no such event or the row is a snapshot or a durable state
+   * @param offsetLimit the exclusive upper bound for the row's offset
    */
   public void check(Outline row, long previousOffset, long offsetLimit) {
     var isSnapshot = row.part == Part.SNAPSHOTS;
@@ -91,7 +106,13 @@ public record RowRules(
     }
   }
 
-  /** The row to store. A running application may have replaced the one that was checked. */
+  /**
+   * Returns the row to store, with the name of an Akka class in its manifest replaced by Pekko's
+   * name.
+   *
+   * @throws IllegalStateException if the row needs renaming although the operator has not allowed
+   *     it. This can happen if the running application has replaced the row since it was checked
+   */
   SourceRow renamed(SourceRow row) {
     var renamed = AkkaClasses.renamed(row);
     CopyFailures.require(renamesAkkaClasses || renamed == row, CopyFailures.MOVED);

@@ -3,30 +3,39 @@ package io.pekkoraft.tool.migration;
 import java.util.function.Consumer;
 
 /**
- * A source that is read as a whole in each run. A {@link RowSpool} sorts and checks its rows, and
- * finds those that have changed since the last run.
+ * A migration source that only has to list all its rows, in any order. Such a source is read
+ * completely in each run of an import. A {@link RowSpool} sorts and validates the rows, and
+ * computes the fingerprints with which the import finds what has changed since the previous run.
  */
 public interface RowSource extends MigrationSource {
   /**
-   * Passes on all rows, in any order and from any threads. An unchanged source must give the same
-   * rows each time, with the same offsets.
+   * Passes all rows of the source to {@code rows}, in any order and from any threads. A source that
+   * has not changed must produce the same rows each time, with the same offsets.
    */
   void read(ScanContext scan, Consumer<SourceRow> rows);
 
   /**
-   * Whether an application may write it. The final copy then reads it a second time, with another
-   * {@link ScanContext}, and fails if the rows differ.
+   * Returns true if an application may write to the source during the import. In that case, the
+   * final run reads the source a second time, with a new {@link ScanContext}, and fails if the rows
+   * differ.
    */
   default boolean mayChange() {
     return true;
   }
 
-  /** Whether a write is known to be under way, which {@link #read} can't see yet. */
+  /**
+   * Returns true if a write to the source is known to be in progress, which {@link #read} cannot
+   * see yet.
+   */
   default boolean isBeingWritten() {
     return false;
   }
 
-  /** Whether it comes from an event store: its ids are qualified, and offsets may exceed 2^53. */
+  /**
+   * Returns true if the rows come from an event store of this library. The persistence ids are then
+   * qualified with their namespaces, and the offsets may exceed 2^53, which is the limit for
+   * offsets from other journals.
+   */
   default boolean hasNativeOffsets() {
     return false;
   }

@@ -16,13 +16,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 /**
- * Lets an import read a {@link RowSource} by persistence id, although that can only list all its
- * rows, in any order.
+ * Lets an import read a {@link RowSource} by persistence id, although such a source can only list
+ * all its rows, in any order.
  *
- * <p>The scan writes each row to disk, sorted by id, part and number. One pass in that order then
- * sees each row beside its neighbors, which is enough to check the {@link RowRules} and to sum the
- * fingerprints. The copy reads from the disk too, so it stores exactly the rows that were checked.
- * The price is room for a second copy of the data.
+ * <p>The scan writes each row to a table on disk that is sorted by persistence id, part (events,
+ * snapshots or durable state) and sequence number. A single pass over this table then sees each row
+ * next to its neighbors, which is enough to check the {@link RowRules} and to compute the {@link
+ * Fingerprint}s. The copy reads from the same table, so it stores exactly the rows that were
+ * checked. The cost is disk space for a second copy of the data.
  */
 final class RowSpool implements SourceIndex {
   private final RowSource source;
@@ -54,7 +55,8 @@ final class RowSpool implements SourceIndex {
 
   @Override
   public void scan(BiConsumer<String, Fingerprint> fingerprints) {
-    var serial = new AtomicLong(); // Keeps two rows with the same number apart.
+    // Makes the keys unique, so that two rows with the same number are both kept.
+    var serial = new AtomicLong();
     source.read(scan, row -> add(row, serial.incrementAndGet()));
 
     var sorted = rows.entries().map(Stored::decode).iterator();
@@ -101,7 +103,12 @@ final class RowSpool implements SourceIndex {
         && outdated.bytes() > RowRules.maxBytes(Part.SNAPSHOTS);
   }
 
-  /** Sees each row that is copied, in the sorted order. */
+  /**
+   * Validates one row, and reports any problem to the findings. The scan calls this method in
+   * sorted order for each row that will be copied, except for {@link EntityItem.Head} rows.
+   *
+   * @param successor the next row of the same persistence id and part, if there is one
+   */
   private void check(SourceRow row, long previousOffset, Optional<SourceRow> successor) {
     var outline = Outline.of(row);
     var part = outline.part();

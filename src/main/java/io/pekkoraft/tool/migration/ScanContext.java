@@ -7,22 +7,30 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /**
- * What a source needs during one scan of its rows: the rules to check, the findings to report to,
- * and tables on disk for sorting. Thread-safe.
+ * Provides what a migration source needs during one scan of its rows: the rules to check, the
+ * findings to which it reports problems, and temporary tables on disk for sorting. This class is
+ * thread-safe.
  *
- * <p>The final copy may scan a source a second time, to see that it has not changed. That scan gets
- * a context of its own, so that it starts with empty tables and reports no finding twice.
+ * <p>The final run of an import may scan the source a second time, to verify that the source has
+ * not changed. The second scan uses a separate context, so that it starts with empty tables and
+ * does not report the same findings again.
  */
 public final class ScanContext {
   private static final AtomicLong COUNT = new AtomicLong();
 
-  /** Keeps the tables of two scans apart. The tables do not outlive the process. */
+  /**
+   * The prefix of this scan's table names, which separates them from the tables of other scans. The
+   * prefix only has to be unique within this process, because no later process reads the tables.
+   */
   private final String id = COUNT.incrementAndGet() + "-";
 
   private final RowRules rules;
   private final DiskTables scratch;
 
-  /** Gives the id that the target stores. */
+  /**
+   * Converts a persistence id of the source to the id that the target stores, which includes the
+   * namespace.
+   */
   private final UnaryOperator<String> qualify;
 
   ScanContext(RowRules rules, DiskTables scratch, UnaryOperator<String> qualify) {
@@ -35,7 +43,10 @@ public final class ScanContext {
     return rules.findings();
   }
 
-  /** A table that is empty when the scan begins, and is deleted after the run. */
+  /**
+   * Returns the temporary table with the given name. The table is empty when the scan starts, and
+   * is deleted after the run.
+   */
   public DiskTables.Table table(String name) {
     return scratch.table(id + name);
   }
@@ -63,7 +74,10 @@ public final class ScanContext {
     }
   }
 
-  /** A further scan, whose findings are not printed. */
+  /**
+   * Returns the context for a second scan of the same source. It has its own tables, and its
+   * findings are not added to the report.
+   */
   ScanContext repeated() {
     return new ScanContext(
         new RowRules(new SourceFindings(line -> {}), false, false, false), scratch, qualify);

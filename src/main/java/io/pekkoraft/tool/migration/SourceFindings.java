@@ -8,11 +8,15 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * What the check of a source has found. A fault may concern millions of rows, so only the first
- * cases of each kind stay in memory. Thread-safe.
+ * Collects the problems that a migration finds while it checks its source. An <em>obstacle</em>
+ * prevents the copy. A <em>difference</em> is only reported to the operator. An <em>ambiguity</em>
+ * is an obstacle unless the operator has resolved it with a command-line option, in which case it
+ * is a difference.
  *
- * <p>A {@code kind} is a constant text, which says what was found and what the operator can do.
- * {@code where} names one case, such as "Event 4 of Cart|1".
+ * <p>Each finding has a {@code kind} and a {@code where}. The {@code kind} is a constant text that
+ * states what was found and what the operator can do. The {@code where} identifies one occurrence,
+ * such as "Event 4 of Cart|1". A problem may affect millions of rows, so only the first occurrences
+ * of each kind are kept in memory. This class is thread-safe.
  */
 public final class SourceFindings {
   private static final int MAX_CASES = 20;
@@ -27,23 +31,35 @@ public final class SourceFindings {
   }
 
   /**
-   * @param report gets a line for every case
+   * Creates an empty collection of findings.
+   *
+   * @param report receives one line for every occurrence, including the occurrences that are not
+   *     kept in memory
    */
   public SourceFindings(Consumer<String> report) {
     this.report = report;
   }
 
-  /** Stops the run before it writes. */
+  /**
+   * Records a problem that prevents the copy. The check continues, but the run fails before it
+   * copies anything.
+   */
   public void obstacle(String kind, String where) {
     add(obstacles, kind, where);
   }
 
-  /** Is listed, and the copy goes on. */
+  /** Records a finding that is reported to the operator but does not prevent the copy. */
   public void difference(String kind, String where) {
     add(differences, kind, where);
   }
 
-  /** Is an obstacle until the operator decides by an option, which {@code kind} must name. */
+  /**
+   * Records a finding that prevents the copy unless the operator has decided how to handle it.
+   *
+   * @param isDecided true if the operator has passed the command-line option that resolves the
+   *     finding
+   * @param kind the description of the finding, which must name that option
+   */
   public void ambiguity(boolean isDecided, String kind, String where) {
     add(isDecided ? differences : obstacles, kind, where);
   }
@@ -61,7 +77,10 @@ public final class SourceFindings {
     CopyFailures.require(obstacles.isEmpty(), describe(obstacles));
   }
 
-  /** The text to print; empty if there are none. */
+  /**
+   * Returns a printable list of the findings that do not prevent the copy, or the empty string if
+   * there are no such findings.
+   */
   public synchronized String differences() {
     return describe(differences);
   }

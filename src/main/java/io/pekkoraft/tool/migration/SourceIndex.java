@@ -6,30 +6,46 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Reads a {@link MigrationSource} by persistence id, during one run. It gives the fingerprints of
- * all ids first, and then only the rows that the target lacks. A database that can compute
- * fingerprints implements it directly; all other sources get a {@link RowSpool}. Thread-safe.
+ * Reads a {@link MigrationSource} by persistence id during one run of an import. The import first
+ * scans the {@link Fingerprint}s of all ids, and then reads only the rows that are missing from the
+ * target.
+ *
+ * <p>A source whose database can compute the fingerprints implements this interface directly. All
+ * other sources use a {@link RowSpool}. Implementations must be thread-safe.
  */
 public interface SourceIndex {
   /**
-   * The rows of an id with numbers above {@code after}, up to the last of {@code all}.
+   * Selects the rows of one persistence id whose sequence number or revision is greater than {@code
+   * after} and at most {@code all.last()}.
    *
-   * @param all what the scan has found in the part
+   * @param all the fingerprint of all rows that the scan found for this id in the part being read
+   *     (events, snapshots or durable state)
    */
   record Range(String id, long after, Rows all) {}
 
   /**
-   * Passes on fingerprints in the order of their ids' {@link DiskTables#key}. Those of one id add
-   * up to its fingerprint.
+   * Passes the fingerprints of all persistence ids to the consumer, ordered by the {@link
+   * DiskTables#key} of the ids. An id may be passed several times in a row with partial
+   * fingerprints, whose sum is the id's fingerprint.
    */
   void scan(BiConsumer<String, Fingerprint> fingerprints);
 
-  /** Applies the {@link RowRules} to rows that are to be copied, unless the scan has done so. */
+  /**
+   * Applies the {@link RowRules} to the rows that will be copied. An implementation that already
+   * checks the rows in {@link #scan} does nothing here.
+   */
   default void check(Part part, List<Range> ranges) {}
 
-  /** Passes on each row with its fingerprint. The rows of an id come by ascending number. */
+  /**
+   * Passes each row in the given ranges to the consumer, together with the fingerprint of that
+   * single row. The rows of each persistence id are passed in ascending order of their sequence
+   * numbers.
+   */
   void read(Part part, List<Range> ranges, BiConsumer<SourceRow, Rows> rows);
 
-  /** Whether the source still has the rows of the scan, and no write is about to change them. */
+  /**
+   * Returns true if the source still contains exactly the rows that {@link #scan} saw, and no write
+   * that would change them is known to be in progress.
+   */
   boolean isAtRest();
 }

@@ -1,13 +1,18 @@
 package io.pekkoraft.tool.migration;
 
 /**
- * An item of a source.
+ * One row that a migration copies: an item, such as an event or a snapshot, with its persistence id
+ * and its offset.
  *
- * @param id the persistence id; qualified only if the target has {@link RaftStorage#ofAllNamespaces
- *     all namespaces}
- * @param item a {@link EntityItem.Deletion} stands for an event that is marked as deleted. Before
- *     the id's first event it keeps the numbers up to its own used; between events it is a gap
- * @param offset its position in queries, from 1; 0 for a snapshot. No two events or deletions of a
- *     namespace have the same, nor have two states. The offsets of an id's events ascend
+ * @param id the persistence id. It is qualified with its namespace only if the target covers {@link
+ *     RaftStorage#ofAllNamespaces all namespaces}
+ * @param item the content of the row. An {@link EntityItem.Deletion} stands for an event that is
+ *     marked as deleted. If the deletion precedes the id's first event, it prevents the sequence
+ *     numbers up to its own from being reused. If it is between two events, it is only a gap in the
+ *     sequence numbers
+ * @param offset the row's position in queries, starting at 1. A snapshot needs no offset, and
+ *     usually has 0. Within a namespace, no two events or deletions may have the same offset, and
+ *     neither may two durable states. The offsets of an id's events must ascend, unless the
+ *     operator has accepted unordered offsets
  */
 public record SourceRow(String id, EntityItem item, long offset) {}

@@ -1,8 +1,11 @@
 /**
- * The pipeline that copies events, snapshots and durable states from another journal into the event
- * store. Begin with {@code JournalImport}. The packages {@code jdbc}, {@code cassandra} and {@code
- * file} each implement its {@code MigrationSource}, and this package knows none of them. Payloads
- * stay serialized, so no class of the application is needed. Only the command line uses these
- * packages, and their methods block.
+ * The pipeline with which {@code pekko-raft migrate} copies events, snapshots and durable states
+ * from another journal (the source) into the event store (the target). Start reading at {@code
+ * JournalImport}.
+ *
+ * <p>The packages {@code jdbc}, {@code cassandra} and {@code file} each implement {@code
+ * MigrationSource}, and this package does not depend on them. Payloads are never deserialized, so
+ * the application's classes are not needed. Only the command-line tool uses these packages, and
+ * their methods block.
  */
 package io.pekkoraft.tool.migration;

@@ -3,9 +3,18 @@ package io.pekkoraft.tool.migration.cassandra;
 import java.util.Map;
 
 /**
- * What the operator has decided where Cassandra has no single history.
+ * The command-line options with which the operator resolves ambiguous data in a migration from
+ * Cassandra. The "tag view" is the plugin's table {@code tag_views}, which holds a copy of each
+ * tagged event for queries.
  *
- * @param duplicatesById replaces {@code duplicates} for single persistence ids
+ * @param duplicates which events to keep if two writers (two incarnations of one entity) have
+ *     persisted events concurrently
+ * @param duplicatesById overrides {@code duplicates} for individual persistence ids
+ * @param tagOnly what to do with events that exist only in the tag view
+ * @param dropsUnprojected true if such events may be omitted even though a projection may not have
+ *     processed them yet
+ * @param allowsGaps true if an entity may be copied even though events that its recovery needs are
+ *     missing
  */
 public record CassandraDecisions(
     Duplicates duplicates,
@@ -14,22 +23,35 @@ public record CassandraDecisions(
     boolean dropsUnprojected,
     boolean allowsGaps) {
 
-  /** Which events stay of two writers that have overlapped. */
+  /**
+   * Determines which events are kept if two writers have persisted events for the same entity
+   * concurrently. {@code STOP} makes no choice, so such events prevent the copy.
+   */
   public enum Duplicates {
     STOP,
-    /** Of each number, the earliest event. */
+    /** Keeps the earliest event for each sequence number. */
     FIRST,
-    /** Of each number, the latest event. */
+    /** Keeps the latest event for each sequence number. */
     LAST,
-    /** As Pekko's replay filter: once a new writer has appeared, the older ones are ignored. */
+    /**
+     * Chooses as Pekko's replay filter does: once a new writer has appeared, further events of the
+     * older writers are ignored.
+     */
     REPLAY
   }
 
-  /** What becomes of an event that the tag view has, but not the journal. */
+  /**
+   * Determines what happens to an event that is in the tag view but not in the journal table,
+   * usually because the event was deleted. With {@code STOP}, such an event prevents the copy. With
+   * {@code DROP}, the event is omitted.
+   */
   public enum TagOnly {
     STOP,
     DROP,
-    /** Keeps it if a snapshot keeps it out of its entity's recovery, and otherwise drops it. */
+    /**
+     * Restores a deleted event if its entity has a snapshot that covers all deleted events, so that
+     * the event is not replayed during recovery. Otherwise the event is omitted.
+     */
     RESTORE
   }
 }

@@ -13,14 +13,19 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Makes one history of what the journal and the tag view have of a persistence id, and reports
- * where they are ambiguous. It gets the deletion and the snapshots first, and then the rows by
- * number and time. It holds only the rows of one number.
+ * Merges the rows that Cassandra holds for one persistence id into a single history, and reports
+ * where the rows are ambiguous. The rows come from the journal table and from the <em>tag
+ * view</em>, the table in which the plugin stores a copy of each event for each of its tags. The
+ * events that are kept are passed to the {@link CassandraTimeline}.
  *
- * <p>Copying the journal's table would not be enough. Cassandra lets two writers store the same
- * sequence number, and the plugin writes and deletes the rows of the tag view apart from those of
- * the journal. The event store has one event for each number, and its tags are only an index. So
- * the operator's {@link CassandraDecisions} say what stays.
+ * <p>Copying only the journal table would not be enough. Cassandra lets two writers (two
+ * incarnations of one entity) store the same sequence number, and the plugin writes and deletes the
+ * rows of the tag view separately from the rows of the journal. The event store, in contrast, has
+ * one event for each sequence number, and its tags are only an index. The operator's {@link
+ * CassandraDecisions} determine which events are kept.
+ *
+ * <p>The caller must report the deletion and the snapshots first, and then add the rows in order of
+ * sequence number and time. Only the rows of one sequence number are held in memory.
  */
 final class CassandraHistory {
   private static final String DUPLICATES =
@@ -42,7 +47,7 @@ final class CassandraHistory {
   private static final String MOVED =
       "These events have an earlier time than their predecessors. In the copy, they follow them.";
 
-  /** A row of the journal, or one of the tag view, which has one tag. */
+  /** A row of the journal table or of the tag view. A row of the tag view has exactly one tag. */
   record Stored(TimeUuid time, EventRecord event, boolean isOfTagView) {}
 
   private final String id;
@@ -53,18 +58,28 @@ final class CassandraHistory {
   private long deletedTo;
   private long lastSnapshot;
 
-  /** The rows of the present number. Those of one time are copies of one event. */
+  /**
+   * The rows with the current sequence number, grouped by their time UUID. Rows with the same time
+   * UUID are copies of the same event.
+   */
   private final Map<TimeUuid, List<Stored>> rows = new LinkedHashMap<>();
 
   private long number;
   private long previousNumber;
 
-  /** The writers so far, and the one that has appeared last. */
+  /**
+   * The writer UUIDs that have appeared so far. {@link #newestWriter} is the most recent addition
+   * to this set.
+   */
   private final Set<String> writers = new HashSet<>();
 
   private String newestWriter = "";
 
-  /** The time by which the last item is sorted. It never goes back, although clocks do. */
+  /**
+   * The time at which the previous item of this entity was placed on the timeline. This time never
+   * decreases, even if a writer's clock went backward, so the events stay in the order of their
+   * sequence numbers.
+   */
   private TimeUuid position;
 
   private boolean hasBegun;
@@ -93,13 +108,17 @@ final class CassandraHistory {
     lastSnapshot = Math.max(lastSnapshot, sequenceNr);
   }
 
-  /** Of the rows of one time, that of the journal must come first. */
+  /**
+   * Adds the next row, in order of sequence number and time. Among rows with the same time, the row
+   * of the journal table must be added first.
+   */
   void add(Stored row) {
     if (row.event().sequenceNr() != number) {
       endNumber();
       number = row.event().sequenceNr();
     }
-    // The plugin records a deletion first, and may then fail to remove the rows.
+    // Ignore journal rows that a deletion covers. The plugin records a deletion first, and may then
+    // fail to remove the rows.
     if (row.isOfTagView() || number > deletedTo) {
       rows.computeIfAbsent(row.time(), time -> new ArrayList<>()).add(row);
     }
@@ -131,7 +150,8 @@ final class CassandraHistory {
         findings.ambiguity(decisions.allowsGaps(), GAP, where());
       }
       if (previousNumber <= replayedAfter && replayedAfter < number) {
-        writers.clear(); // A recovery begins here, and knows no earlier writer.
+        // A recovery starts at this event, so its replay filter has seen no earlier writer.
+        writers.clear();
       }
       choose(candidates);
       previousNumber = number;
@@ -141,7 +161,8 @@ final class CassandraHistory {
 
   private void choose(List<Stored> candidates) {
     var last = candidates.get(candidates.size() - 1);
-    // A snapshot may contain the events of an older writer, so these stay.
+    // Keep an event that a snapshot covers even if an older writer wrote it, because the snapshot
+    // may include the event's effect.
     var replayed = number <= lastSnapshot ? last : null;
     for (var candidate : candidates) {
       var writer = candidate.event().writer();
@@ -166,7 +187,11 @@ final class CassandraHistory {
     }
   }
 
-  /** The event also gets the tags that only the tag view gives it, since queries had them. */
+  /**
+   * Adds the chosen event to the timeline, and reports where the journal and the tag view disagree
+   * about it. The event also receives the tags that it has only in the tag view, because queries
+   * for these tags used to return it.
+   */
   private void keep(Stored row) {
     var event = row.event();
     var tags = new HashSet<>(event.tags());

@@ -14,16 +14,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decodes the rows of pekko-persistence-cassandra. Tables that Akka's plugin has created before its
- * version 1.0 may lack the columns of metadata, have three columns for tags, and hold whole
- * envelopes in {@code message} and {@code snapshot}.
+ * Decodes the rows of pekko-persistence-cassandra into events and snapshots, without deserializing
+ * their payloads.
+ *
+ * <p>It also supports tables that Akka's plugin created before its version 1.0. Such tables may
+ * have no metadata columns, may store the tags in three separate columns, and may hold whole Pekko
+ * Persistence envelopes in the columns {@code message} and {@code snapshot}.
  */
 final class CassandraRows {
   private static final List<String> TAG_COLUMNS = List.of("tag_name", "tag1", "tag2", "tag3");
 
   private CassandraRows() {}
 
-  /** Of the journal or the tag view. */
+  /** Decodes the event in a row of the journal table or of the table {@code tag_views}. */
   static EventRecord event(Row row) throws IOException {
     var tags = new HashSet<String>();
     TAG_COLUMNS.stream().filter(column -> has(row, column)).map(row::getString).forEach(tags::add);

@@ -18,16 +18,22 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * The journal and the snapshots of pekko-persistence-cassandra, or of Akka's plugin 1.0.
+ * Reads the events and snapshots of pekko-persistence-cassandra, or of version 1.0 of Akka's
+ * plugin, as the source of an import.
  *
- * <p>It scans whole tables, because queries by id would need the right partition size and a
- * complete list of ids, and return too little without them. It sorts the rows by entity on disk, a
- * {@link CassandraHistory} decides which stay, and the {@link CassandraTimeline} assigns offsets.
+ * <p>The source scans whole tables. Queries by persistence id would need the correct partition size
+ * and a complete list of ids, and would silently return too few rows without them. The scanned rows
+ * are sorted by entity on disk. A {@link CassandraHistory} then decides which events of each entity
+ * are kept, and the {@link CassandraTimeline} assigns their offsets.
  */
 public final class CassandraSource implements RowSource {
   private static final String UNREADABLE = "These rows are damaged. Repair or delete them.";
 
-  /** These stand in a key in the place of a sequence number, so they precede the events. */
+  /**
+   * The value that replaces the sequence number in the sort key of a deletion. This value and
+   * {@link #SNAPSHOT} are negative, so that an entity's deletion and snapshots sort before its
+   * events.
+   */
   private static final long DELETION = -2;
 
   private static final long SNAPSHOT = -1;
@@ -36,14 +42,23 @@ public final class CassandraSource implements RowSource {
   private final CassandraDecisions decisions;
   private final Map<String, UUID> givenOffsets;
 
-  /** Where projections continue, according to the latest read. */
+  /**
+   * The lines that tell the operator from which offset each projection continues, as computed by
+   * the latest call of {@link #read}.
+   */
   private final List<String> continuations = new ArrayList<>();
 
-  /** Makes keys unique. It descends, so that the journal's row precedes those of the tag view. */
+  /**
+   * A counter that makes the sort keys unique. It counts down, so that an event's row in the
+   * journal table sorts before its rows in {@code tag_views}, which are read earlier.
+   */
   private long rowNumber;
 
   /**
-   * @param givenOffsets time UUIDs by NAME/KEY, of projections that store their offsets elsewhere
+   * Creates a source that reads the given tables.
+   *
+   * @param givenOffsets the offsets (time UUIDs) of projections that do not use Cassandra's offset
+   *     table, keyed by {@code NAME/KEY} of the projection id
    */
   public CassandraSource(
       CassandraTables tables, CassandraDecisions decisions, Map<String, UUID> givenOffsets) {
@@ -63,8 +78,10 @@ public final class CassandraSource implements RowSource {
   }
 
   /**
-   * The order of the tables is the reverse of that in which a running application changes them. So
-   * a tag row's event is seen, a missing event's deletion, and a deletion's snapshot.
+   * Reads all tables, in the reverse of the order in which a running application changes them: the
+   * tagged events, the journal, the deletions, and then the snapshots. As a result, a scan that
+   * sees a tagged event also sees the event in the journal, a scan that misses a deleted event sees
+   * the deletion, and a scan that sees a deletion also sees the snapshot that preceded it.
    */
   @Override
   public void read(ScanContext scan, Consumer<SourceRow> rows) {
@@ -90,7 +107,9 @@ public final class CassandraSource implements RowSource {
         table,
         row -> {
           if (row.isNull("sequence_nr")) {
-            return; // In an old table, an emptied partition keeps its static column.
+            // Not an event: in an old table, an emptied partition keeps a row for its static
+            // column.
+            return;
           }
           var id = row.getString("persistence_id");
           var number = row.getLong("sequence_nr");

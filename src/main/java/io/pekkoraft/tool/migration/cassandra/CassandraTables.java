@@ -14,12 +14,18 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Finds the tables of pekko-persistence-cassandra, and scans them. It sends only SELECTs. */
+/**
+ * Connects to Cassandra, locates the tables of pekko-persistence-cassandra, and scans them on
+ * behalf of {@link CassandraSource}. This class sends only {@code SELECT} statements.
+ */
 public final class CassandraTables implements AutoCloseable {
   private static final String DRIVER = "datastax-java-driver";
   private static final String PAGE_SIZE = "basic.request.page-size";
 
-  /** The driver's defaults suit short queries, not scans. */
+  /**
+   * Default settings for the Cassandra driver, which the operator's configuration can override. The
+   * driver's own defaults suit short queries rather than scans of whole tables.
+   */
   private static final String DEFAULTS =
       """
       basic.request { timeout = 60s, page-size = 1000 }
@@ -27,7 +33,11 @@ public final class CassandraTables implements AutoCloseable {
       advanced.netty { io-group.shutdown.quiet-period = 0, admin-group.shutdown.quiet-period = 0 }
       """;
 
-  /** An application may wait for its database forever, but the command must report the cause. */
+  /**
+   * Driver settings that take precedence over the operator's configuration. In particular, the
+   * driver must not retry its first connection: an application may wait for its database
+   * indefinitely, but the command must fail and report the cause.
+   */
   private static final String OVERRIDES =
       """
       basic.request { consistency = %s, default-idempotence = true }
@@ -36,14 +46,20 @@ public final class CassandraTables implements AutoCloseable {
       advanced.timestamp-generator.class = ServerSideTimestampGenerator
       """;
 
-  /** The levels at which a read sees all that was written with a quorum. */
+  /**
+   * The consistency levels that the operator can choose. At these levels, a read sees everything
+   * that was written with a quorum.
+   */
   public enum Consistency {
     QUORUM,
     LOCAL_QUORUM,
     ALL
   }
 
-  /** The tables by their default names. */
+  /**
+   * The tables that the migration reads. The name of each constant, in lower case, is the table's
+   * default name.
+   */
   public enum Table {
     MESSAGES("", "partition_nr"),
     METADATA("", "deleted_to"),
@@ -70,10 +86,15 @@ public final class CassandraTables implements AutoCloseable {
   private final Map<Table, String> names = new EnumMap<>(Table.class);
 
   /**
-   * @param settings unresolved, with the driver's section
-   * @param keyspace of the journal
-   * @param renamed each as TABLE or KEYSPACE.TABLE, or empty for a table that is unused
-   * @throws IllegalStateException if a table is missing that the application may have used
+   * Connects to Cassandra and locates the tables.
+   *
+   * @param settings the unresolved configuration, which contains the section {@code
+   *     datastax-java-driver}
+   * @param keyspace the keyspace of the journal table
+   * @param renamed the names of the tables that do not have their default names, each as {@code
+   *     TABLE} or {@code KEYSPACE.TABLE}. An empty name declares that the application does not use
+   *     the table
+   * @throws IllegalStateException if a table that the application may have used is missing
    */
   public CassandraTables(
       Config settings, Consistency consistency, String keyspace, Map<Table, String> renamed) {
@@ -95,7 +116,11 @@ public final class CassandraTables implements AutoCloseable {
     }
   }
 
-  /** The other sections may name variables that only the application has. */
+  /**
+   * Returns the resolved configuration of the Cassandra driver. Only the driver's section has to be
+   * resolvable, because the other sections may refer to variables that are defined only for the
+   * application.
+   */
   static Config driverSettings(Config settings, Consistency consistency) {
     return ConfigFactory.parseString(String.format(Locale.ROOT, OVERRIDES, consistency))
         .atKey(DRIVER)
@@ -108,7 +133,11 @@ public final class CassandraTables implements AutoCloseable {
         .resolve();
   }
 
-  /** A missing table counts as unused only if no other looks like it, so a wrong name shows. */
+  /**
+   * Locates a table and records its qualified name. A missing optional table is treated as unused
+   * only if the operator has not named it and no other table has its typical column. Otherwise the
+   * method throws, so that a wrong table name does not go unnoticed.
+   */
   private void find(Table table, String keyspace, Map<Table, String> renamed) {
     var given = renamed.getOrDefault(table, table.toString());
     var name = given.contains(".") ? given : keyspace + table.keyspaceSuffix + "." + given;
@@ -139,7 +168,11 @@ public final class CassandraTables implements AutoCloseable {
     return names.get(Table.MESSAGES) + " of the Cassandra cluster '" + cluster + "'";
   }
 
-  /** Many clusters keep the default name, and a restored table keeps its id. */
+  /**
+   * Returns a description of the server that consists of the journal table's id and the id of one
+   * host. Both are needed, because many clusters keep the default cluster name, and a table that is
+   * restored into another cluster keeps its id.
+   */
   String server() {
     var name = names.get(Table.MESSAGES).split("[.]");
     var query = "SELECT id FROM system_schema.tables WHERE keyspace_name = ? AND table_name = ?";
@@ -148,7 +181,10 @@ public final class CassandraTables implements AutoCloseable {
     return "the table " + table + " in the cluster of the host " + host;
   }
 
-  /** Passes on all rows, while the next page loads. An unused table has none. */
+  /**
+   * Passes all rows of a table to the action. The next page is fetched while the current page is
+   * processed. For a table that the application does not use, the method does nothing.
+   */
   void scan(Table table, Consumer<Row> action) {
     if (!names.containsKey(table)) {
       return;

@@ -15,20 +15,30 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Sorts the events of all entities by time, assigns their offsets, and translates the offsets of
- * projections. An event is never sorted before its own time, so all events that a projection has
- * yet to get lie behind its new offset.
+ * Sorts the events of all entities by time, assigns their new offsets, and translates the stored
+ * offsets of projections. Cassandra's offsets are time-based UUIDs, whereas the event store needs
+ * numbers in a single order.
  *
- * <p>Cassandra's offsets are time-based UUIDs, and the event store needs numbers in one order. Each
- * projection is sorted among the events at its stored time, and gets the new offset of the event
- * before it. With events at the times 3, 5 and 9, a projection at time 7 gets that of the second.
+ * <p>Each projection is sorted among the events at the time of its stored offset, and receives the
+ * new offset of the event before it. For example, with events at the times 3, 5 and 9, a projection
+ * at time 7 receives the offset of the event at time 5. An event is never sorted earlier than its
+ * own time, so all events that a projection has yet to process come after its new offset.
+ *
+ * <p>Projections have read the <em>tag view</em>, the table in which the plugin stores a copy of
+ * each tagged event. If an earlier event is missing from the tag view, the projection's offset is
+ * moved back, so that the projection receives that event too.
  */
 final class CassandraTimeline {
   private static final String UNPROJECTED =
       "These projections may not have reached events that only the tag view has, and that the copy"
           + " leaves out. Let them catch up, or pass --drop-unprojected.";
 
-  /** What the events of one tag, or of all tags, mean for a projection. */
+  /**
+   * The facts about the events of one tag, or of all tags, that determine where a projection
+   * continues. {@code lastDropped} is the time of the latest event that only the tag view has and
+   * that the copy omits. {@code beforeFirstMissing} is the new offset that precedes the first event
+   * that is missing from the tag view.
+   */
   private static final class Feed {
     boolean exists;
     TimeUuid lastDropped = new TimeUuid(0, 0);
@@ -40,7 +50,11 @@ final class CassandraTimeline {
   private final Map<String, TimeUuid> projections;
   private final Map<String, Long> translated = new TreeMap<>();
 
-  /** Offset tables name no tags. By convention the key is the tag; otherwise any tag may count. */
+  /**
+   * The {@link Feed} for each projection key. Offset tables do not record which tag a projection
+   * reads, but by convention the projection's key is the tag. If no event has the key as a tag, the
+   * projection may read any tag, and {@link #allTags} is used instead.
+   */
   private final Map<String, Feed> feedOfKey = new HashMap<>();
 
   private final Feed allTags = new Feed();
@@ -48,8 +62,11 @@ final class CassandraTimeline {
   private long offset;
 
   /**
-   * @param sorted an empty table
-   * @param projections the stored offsets by NAME/KEY
+   * Creates an empty timeline.
+   *
+   * @param sorted an empty table, in which the items are sorted by time
+   * @param projections the stored offset of each projection, keyed by {@code NAME/KEY} of the
+   *     projection id
    */
   CassandraTimeline(
       DiskTables.Table sorted, SourceFindings findings, Map<String, TimeUuid> projections) {
@@ -59,7 +76,12 @@ final class CassandraTimeline {
     projections.keySet().forEach(name -> feedOfKey.put(keyOf(name), new Feed()));
   }
 
-  /** Items of the same time keep the order of the calls. */
+  /**
+   * Adds an event or a deletion at the given time. Items with the same time keep the order in which
+   * they were added.
+   *
+   * @param tagsNotInView the event's tags for which the tag view has no row
+   */
   void add(TimeUuid time, String id, EntityItem item, Set<String> tagsNotInView) {
     var value = new RecordOutput().text(id).list(tagsNotInView, RecordOutput::text);
     item.write(value);
@@ -69,7 +91,7 @@ final class CassandraTimeline {
     }
   }
 
-  /** Notes an event that queries had, and that the copy lacks. */
+  /** Records an event that queries for the given tags used to return, but that the copy omits. */
   void drop(TimeUuid time, Set<String> tags) {
     for (var tag : tags) {
       update(
@@ -81,9 +103,16 @@ final class CassandraTimeline {
     }
   }
 
-  /** Passes on all items with their offsets, and returns a line for each projection. */
+  /**
+   * Assigns the offsets, and passes all items to {@code rows} in offset order. Returns the lines
+   * that tell the operator from which offset each projection continues.
+   *
+   * @param dropsUnprojected true if the operator accepts that the copy omits events that a
+   *     projection may not have processed yet
+   */
   List<String> end(boolean dropsUnprojected, Consumer<SourceRow> rows) {
-    // A projection is an entry with only a name, behind the event that it has processed last.
+    // Insert each projection as an entry that contains only its name. The entry sorts directly
+    // after the last event that the projection has processed.
     projections.forEach((name, time) -> put(time, new RecordOutput().text(name)));
     sorted.entries().forEach(entry -> assignOffset(entry, rows));
     var lines = new ArrayList<String>();

@@ -7,23 +7,35 @@ import java.util.UUID;
 import java.util.zip.CRC32;
 
 /**
- * An offset of pekko-persistence-cassandra, as two numbers that sort as Cassandra sorts it.
+ * A time-based UUID, which pekko-persistence-cassandra uses as an offset. The UUID is represented
+ * as two numbers that sort in the same order as the UUIDs do in Cassandra.
  *
- * @param ticks of 100 ns. Below the millisecond, the driver counts the UUIDs of its JVM instead
- * @param node begins with two fixed bits, and then random ones that tell the JVMs apart
+ * @param ticks the UUID's timestamp, in units of 100 ns. The part below one millisecond is not a
+ *     time: the Cassandra driver uses it to count the UUIDs that its JVM generates within the
+ *     millisecond
+ * @param node the lower half of the UUID, adjusted for comparison as a {@code long}. It starts with
+ *     two fixed bits, followed by random bits that distinguish the JVMs
  */
 record TimeUuid(long ticks, long node) {
   private static final int TICKS_PER_MILLI = 10_000;
   private static final long TICKS_AT_2010 =
       Uuids.startOf(Instant.parse("2010-01-01T00:00:00Z").toEpochMilli()).timestamp();
 
-  /** Cassandra compares each byte with its sign. */
+  /**
+   * The sign bits of the seven lower bytes of a {@code long}. Cassandra compares the lower half of
+   * a time UUID as a sequence of signed bytes. With these bits flipped, comparing the values as
+   * {@code long} gives the same order.
+   */
   private static final long LOWER_SIGN_BITS = 0x0080_8080_8080_8080L;
 
   private static final int NODE_BITS = 5;
   private static final int OFFSETS_PER_MILLI = 4096;
 
-  /** In 2078, which leaves room below 2^53 for the events of a clock that was further ahead. */
+  /**
+   * The upper limit for the milliseconds since 2010 in an offset, which is reached in 2078. The
+   * limit leaves room below 2^53, the limit for imported offsets, for the events of a clock that
+   * was even further ahead.
+   */
   private static final long MAX_MILLIS = 63L << 35;
 
   static TimeUuid of(UUID uuid) {
@@ -31,8 +43,13 @@ record TimeUuid(long ticks, long node) {
   }
 
   /**
-   * A time before the plugin existed, which few other ids have. It is late enough that {@code
-   * Renumbering} replaces its offset, which a projection may hold.
+   * Returns an artificial time that precedes all events of a persistence id, at which the id's
+   * deletion is sorted. The time is in 2010, before the plugin existed. It is derived from a hash
+   * of the id, so few other ids have the same time.
+   *
+   * <p>The time is late enough that its offset is at least 2^44. A later copy into JDBC tables
+   * ({@code OffsetRenumbering}) replaces only such offsets, and must replace this offset too,
+   * because a projection may have stored it.
    */
   static TimeUuid beforeEventsOf(String id) {
     var hash = new CRC32();
@@ -45,11 +62,15 @@ record TimeUuid(long ticks, long node) {
   }
 
   /**
-   * The new offset of an event, given that of the event before it in time.
+   * Returns the new offset of the event with this time UUID.
    *
-   * <p>If events were simply counted, each deletion would change all later offsets, and the next
-   * run would copy everything again. So the offset consists of the millisecond, the counter and a
-   * few bits of the node. It depends on the previous one only if that has taken its place.
+   * <p>If events were simply numbered consecutively, each deletion in the source would change all
+   * later offsets, and the next run of the import would copy everything again. The offset is
+   * therefore derived from the UUID: it consists of the millisecond, the driver's counter within
+   * the millisecond, and a few bits of {@code node}. It depends on the previous offset only if the
+   * derived value is not greater than that offset.
+   *
+   * @param previous the new offset of the preceding event in time order
    */
   long offsetAfter(long previous) {
     var millis = Math.min((ticks - TICKS_AT_2010) / TICKS_PER_MILLI, MAX_MILLIS);

@@ -20,12 +20,17 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Turns the lines of entities into rows, and checks that each id has one complete history.
+ * Converts the entity, event, snapshot and state lines of an export into rows for the import, and
+ * checks that each persistence id has one complete history. It also detects whether events or
+ * states have been edited since the export. For this purpose, each exported line has an
+ * <em>origin</em> ({@link LineOrigin}), which records the id and the tags with which the line was
+ * exported.
  *
- * <p>An edit may have dropped a line, or renamed only some lines of an entity, which would then
- * recover a wrong state. So it remembers on disk which number each id has reached. With {@code
- * deletedTo} 40 and {@code highestSequenceNr} 42, the events 41 and 42 must follow, in that order,
- * unless a line declares a number as unused.
+ * <p>An edit may have dropped a line, or renamed only some of an entity's lines, and the entity
+ * would then recover a wrong state. This class therefore tracks on disk which sequence number each
+ * id has reached. For example, if an entity's line has {@code deletedTo} 40 and {@code
+ * highestSequenceNr} 42, the events 41 and 42 must follow in that order, unless a line declares a
+ * sequence number as unused.
  */
 final class EntityLines {
   private static final String WITHOUT_SNAPSHOT =
@@ -42,11 +47,16 @@ final class EntityLines {
   private Optional<String> firstEdited = Optional.empty();
 
   /**
-   * What the lines of an id have said so far.
+   * The information that has been collected so far from the lines of one persistence id.
    *
-   * @param line the number of its line of type entity; 0 if it has none
-   * @param listedAt its offset in the query for ids; 0 if that is the offset of its first event
-   * @param reached the number of its last event
+   * @param exportedId the id with which the entity was exported, before any renaming
+   * @param line the line number of the id's line of type {@code entity}, or 0 if there is no such
+   *     line
+   * @param highest the {@code highestSequenceNr} that the entity's line declares
+   * @param listedAt the offset at which the query for persistence ids lists the id, or 0 if that is
+   *     the offset of the id's first event
+   * @param reached the sequence number of the last event that has been read, or {@code deletedTo}
+   *     before the first event
    */
   private record History(
       String exportedId,
@@ -123,7 +133,10 @@ final class EntityLines {
     }
   }
 
-  /** The id of the first entity with a renamed, retagged, changed or inserted event or state. */
+  /**
+   * Returns the id of the first entity that was renamed, or that has a retagged, changed or
+   * inserted event or state. Returns empty if no such edit was detected.
+   */
   Optional<String> firstEdited() {
     return firstEdited;
   }
@@ -210,7 +223,10 @@ final class EntityLines {
   }
 
   /**
-   * Whether an exported line has another id, tag, content or place, or a new one lies among them.
+   * Returns true if a line counts as edited. An exported line, which has an origin, is edited if
+   * its id or its tags have changed, or if its offset or the original bytes of a payload have been
+   * removed. A line without an origin counts as an edit if it has been inserted into an exported
+   * history with an offset of its own.
    */
   private boolean isEdited(
       Optional<LineOrigin> origin, LineOrigin now, long offset, Stream<ExportLine.Value> values) {
@@ -239,7 +255,11 @@ final class EntityLines {
     return history;
   }
 
-  /** The store would replace 0 by the time of the import. */
+  /**
+   * Returns the timestamp of a line in milliseconds since 1970, or the header's timestamp if the
+   * line has no timestamp. The value 0 is rejected, because the event store would replace it with
+   * the time of the import.
+   */
   private long millis(Optional<Instant> timestamp) {
     long millis = timestamp.or(header::timestamp).map(Instant::toEpochMilli).orElse(0L);
     CopyFailures.require(
@@ -274,7 +294,8 @@ final class EntityLines {
         && withSnapshot.get(DiskTables.key(id)).isEmpty()) {
       findings.difference(WITHOUT_SNAPSHOT, id);
     }
-    // Most heads follow from their events, which spares a write.
+    // Emit the entity's head record (its sequence numbers) only if the store cannot derive it from
+    // the events. For most entities, this saves a write.
     if (!history.head.equals(EntityItem.Head.PLAIN)
         || history.highest == 0
         || history.listedAt != 0) {

@@ -24,16 +24,21 @@ import java.util.List;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Parses the lines of a full export, one at a time, and names the line of each fault.
+ * Parses a full export, a JSON Lines file, one line at a time, and reports each error with its line
+ * number.
  *
- * <p>A file has passed through scripts and copies, and one that is cut after any line is still
- * valid JSON Lines. So the last line must count the others.
+ * <p>The file may have been processed by scripts or copied incompletely, and a file that is
+ * truncated after any line is still valid JSON Lines. To detect lost lines, the parser requires a
+ * last line of type {@code end}, which states the number of lines between the header and itself.
  */
 final class ExportFile {
   private static final JsonSetter.Value EMPTY_IF_ABSENT =
       JsonSetter.Value.construct(Nulls.AS_EMPTY, Nulls.FAIL);
 
-  /** Refuses unknown fields, because the value of a misspelled one would be lost. */
+  /**
+   * The mapper for the lines of an export. It rejects unknown fields, because the value of a
+   * misspelled field would otherwise be lost silently.
+   */
   static final ObjectMapper JSON =
       LineJson.builder()
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -51,7 +56,10 @@ final class ExportFile {
 
   private ExportFile() {}
 
-  /** ISO 8601, or the milliseconds since 1970 that other journals store. */
+  /**
+   * Parses a timestamp that is given either in ISO 8601 format or, as other journals store it, in
+   * milliseconds since 1970.
+   */
   private static final class Time extends JsonDeserializer<Instant> {
     @Override
     public Instant deserialize(JsonParser in, DeserializationContext context) throws IOException {
@@ -61,7 +69,10 @@ final class ExportFile {
     }
   }
 
-  /** Passes on the header and the lines before the end, each with its number. */
+  /**
+   * Parses the file, and passes each line to the consumer together with its line number. The final
+   * line of type {@code end} is validated, but is not passed to the consumer.
+   */
   static void read(Path file, ObjLongConsumer<ExportLine> consumer) {
     try (var in = JSON.createParser(file.toFile())) {
       for (var count = -1L; ; count++) {
@@ -102,7 +113,10 @@ final class ExportFile {
     }
   }
 
-  /** Adds the number of a line to the message of a failed check. */
+  /**
+   * Runs a check. If the check fails, the failure is rethrown with the given line number in its
+   * message.
+   */
   static void atLine(long number, Runnable check) {
     try {
       check.run();

@@ -17,16 +17,19 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * A full export of an event store, or a file in that format, as the source of one run.
+ * Reads a full export of an event store, or another file in the same format, as the source of an
+ * import. An instance is used for a single run.
  *
- * <p>An export has more than entities, and its user may have edited it, for example to rename ids.
- * So this class passes each line of the {@link ExportFile} to the class for its type: {@link
- * EntityLines}, {@link ProjectionLines} or {@link MissingHistory}.
+ * <p>An export contains more than entities, and the user may have edited it, for example to rename
+ * persistence ids. This class passes each line of the {@link ExportFile} to the class that handles
+ * its type: {@link EntityLines}, {@link ProjectionLines}, or {@link MissingHistory} for the records
+ * of deleted and discarded events.
  *
- * <p>A projection that has read the old events would continue from its offset, and never see the
- * edits before it. So a file with edited events or states is imported without its projections.
+ * <p>A projection that has read the original events would continue from its stored offset, and
+ * would never see the edits before that offset. A file with edited events or states is therefore
+ * imported without its projections.
  *
- * <p>The target gets the missing history first, then the entities through the pipeline, and at last
+ * <p>The import writes the records of {@code MissingHistory} first, then the entities, and finally
  * the projections.
  */
 public final class ExportSource implements RowSource {
@@ -42,7 +45,7 @@ public final class ExportSource implements RowSource {
 
   private final Map<String, ProjectionLines> projections = new TreeMap<>();
 
-  // The header sets these.
+  // The following four fields are initialized when the header line is read.
   private ExportLine.Header header;
   private MissingHistory missing;
 
@@ -152,7 +155,11 @@ public final class ExportSource implements RowSource {
     missing.write(target, lastOffset, offsets.gapsBySlice(header.gaps()));
   }
 
-  /** Replaces the projections that an earlier run has written. */
+  /**
+   * Drops the projections that an earlier run has written, and stores the projections of the file.
+   * If events or states have been edited, the projections are only marked as rebuilt, so that they
+   * start from the first event.
+   */
   @Override
   public void complete(RaftStorage target, ScanContext scan) {
     for (var old : target.projections()) {
@@ -166,8 +173,9 @@ public final class ExportSource implements RowSource {
   }
 
   /**
-   * A projection that the store does not know would begin at the offset of {@code
-   * RaftProjection.withInitialOffset}, and skip the earlier events. A rebuilt one ignores it.
+   * Stores an empty state for the projection, as a rebuild does. A projection that is unknown to
+   * the event store would start at the offset given to {@code RaftProjection.withInitialOffset},
+   * and would skip the earlier events. A rebuilt projection ignores that offset.
    */
   private static void markAsRebuilt(RaftStorage target, String name) {
     var state = CompletionStages.await(target.projection(name).state(Optional.empty()));

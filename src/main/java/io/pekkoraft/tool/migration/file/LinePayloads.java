@@ -15,10 +15,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * Finds the bytes of a payload in an export, which may have them, their JSON, or both.
+ * Determines the bytes to store for a payload in an export file. A line may give the payload as
+ * exact bytes ({@code base64}), in an editable form ({@code json}), or in both forms.
  *
- * <p>The bytes are exact, and the JSON can be edited. If a line has both and they differ, taking
- * the bytes would silently ignore an edit, so the line is refused.
+ * <p>To edit a payload, the user changes the JSON and deletes the bytes. If a line has both forms
+ * and they differ, using the bytes would silently ignore an edit, so the line is rejected.
  */
 final class LinePayloads {
   private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
@@ -41,7 +42,10 @@ final class LinePayloads {
     }
   }
 
-  /** An export has the bytes of each payload. */
+  /**
+   * Returns true if the payload has no {@code base64} field. An export contains the bytes of every
+   * payload, so a user must have edited or written such a payload.
+   */
   static boolean isEdited(ExportLine.Value value) {
     return value.base64().isEmpty();
   }

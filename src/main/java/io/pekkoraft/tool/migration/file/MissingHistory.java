@@ -22,39 +22,53 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
- * Tells the new store what the exported history lacks, so that it protects projections as the old
- * store did. With the remaining events alone, a projection would pass over deleted events, or
- * resume from an offset of discarded writes, and nothing would report it. There are three kinds of
- * records, each for one slice:
+ * Collects the records that describe what is missing from an exported history, and writes them to
+ * the new event store, so that the new store protects projections as the old store did. If only the
+ * remaining events were imported, a projection could skip deleted events, or resume from an offset
+ * of discarded writes, and nothing would report it.
+ *
+ * <p>There are three kinds of records, each of which applies to one slice:
  *
  * <ul>
- *   <li>A {@link DeletionMark} says up to which offset a topic has lost events. If the tag {@code
- *       carts} has one at offset 500, a projection of that tag at offset 300 is incomplete.
- *   <li>A <em>refused offset</em> belongs to writes that a restore has discarded.
- *   <li>A <em>gap</em> is a range of offsets that no write has had, so no query may resume there.
+ *   <li>A {@link DeletionMark} records up to which offset events of a <em>topic</em> have been
+ *       deleted. A topic is a set of events that a query can read, such as the events with one tag
+ *       or of one entity type. For example, if the tag {@code carts} has a mark at offset 500, a
+ *       projection of that tag at offset 300 has missed events.
+ *   <li>A <em>refused offset</em> belongs to writes that a restore has discarded, so a query that
+ *       resumes from it is rejected.
+ *   <li>A <em>gap</em> is a range of offsets that no write has used, so no query may resume within
+ *       it.
  * </ul>
  *
- * <p>An export lists all three. This class adds marks where the file can't have them: for an entity
- * from another journal, and for the feeds into which an edit has moved events.
+ * <p>An export lists all three kinds. This class adds the deletion marks that the file cannot
+ * contain: for an entity that comes from another journal, and for the topics into which an edit has
+ * moved events.
  */
 final class MissingHistory {
   private static final byte[] PRESENT = {};
   private static final int MARKS_PER_REQUEST = 500;
   private static final int GAPS_PER_REQUEST = 500;
 
-  /** The text of the keys that say that a topic has a mark in some slice. */
+  /**
+   * The text component of the keys in {@link #deletionMarks} that record that a topic has a
+   * deletion mark in at least one slice.
+   */
   private static final String ANY_SLICE = "any";
 
   /**
-   * A set of (slice, hash of the topic, offset, offset of the removal), and of ({@link #ANY_SLICE},
-   * hash of the topic).
+   * The deletion marks, stored as a set of keys. The key of a mark is (slice, topic hash, offset,
+   * {@code removedAt}). In addition, the key ({@link #ANY_SLICE}, topic hash) is present if the
+   * topic has a mark with {@code removedAt} 0 in any slice.
    */
   private final DiskTables.Table deletionMarks;
 
-  /** A set of (slice, hash of the topic, hash of the former type): see {@link #inheritMarks}. */
+  /**
+   * The topics into which an edit has moved events, stored as a set of keys (slice, topic hash,
+   * hash of the topic of the event's former entity type). See {@link #inheritMarks}.
+   */
   private final DiskTables.Table inheritedMarks;
 
-  /** A set of (slice, offset). */
+  /** The offsets from which no query may resume, stored as a set of keys (slice, offset). */
   private final DiskTables.Table refusedOffsets;
 
   MissingHistory(ScanContext scan) {
@@ -64,7 +78,11 @@ final class MissingHistory {
   }
 
   /**
-   * @param removedAt see {@link DeletionMark#removedAt}
+   * Validates and records a deletion mark.
+   *
+   * @param topic the hash of the topic that has lost events
+   * @param removedAt the offset at which the event's whole entity was removed, or 0 if the event
+   *     was deleted in another way (see {@link DeletionMark#removedAt})
    */
   void addDeletionMark(long slice, long topic, long offset, long removedAt) {
     CopyFailures.require(offset > 0, "The offset of a deletion mark must be positive.");
@@ -73,7 +91,9 @@ final class MissingHistory {
         "The `removedAt` of a mark must follow its `offset`.");
     CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
     deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
-    // After an edit, all projections start anew, so a removal is no gap that a topic could inherit.
+    // Other topics do not inherit the mark of a removed entity. After an edit, all projections
+    // start from the beginning, and for such a projection a removed entity does not count as missed
+    // events.
     if (removedAt == 0) {
       deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
     }
@@ -87,7 +107,11 @@ final class MissingHistory {
     refusedOffsets.put(DiskTables.key("", Offsets.sliceOf(offset), offset), PRESENT);
   }
 
-  /** Marks the events that another journal has deleted. Their tags and offsets are unknown. */
+  /**
+   * Adds deletion marks for an entity whose events were deleted in another journal. The tags and
+   * offsets of these events are unknown, so the marks apply to all tags and use {@link
+   * DeletionMark#UNKNOWN_OFFSET}.
+   */
   void addDeletedEventsOf(String id) {
     var slice = Slices.sliceOf(id);
     addMarkWithoutOffset(slice, FeedTopic.ANY_TAG);
@@ -96,9 +120,14 @@ final class MissingHistory {
   }
 
   /**
-   * Notes the topics into which an edit has put an event. Deleted events are not in the file, but
-   * the same edit might have put them there too. So such a topic gets a mark if the former entity
-   * type of the event has any. That is known only when the whole file has been read.
+   * Records the topics into which an edit has moved an event by renaming its entity or changing its
+   * tags. Deleted events are not in the file, but the same edit might have moved them into these
+   * topics too. Such a topic therefore receives a deletion mark if the event's former entity type
+   * has a mark. The marks are added later, in {@link #write}, because that condition is known only
+   * after the whole file has been read.
+   *
+   * @param exported the id and the tags with which the event was exported
+   * @param now the id and the tags that the event has in the file
    */
   void inheritMarks(LineOrigin exported, LineOrigin now) {
     if (exported.equals(now)) {
@@ -114,7 +143,11 @@ final class MissingHistory {
     }
   }
 
-  /** The topics of an event that have deletion marks, beginning with that of its entity type. */
+  /**
+   * Returns the topics that would receive a deletion mark if the event were deleted: first the
+   * topic of its entity type, then the topic of all events in its namespace, and then one topic for
+   * each tag.
+   */
   private static List<FeedTopic> topicsOf(LineOrigin event) {
     var id = event.persistenceId();
     var namespace = Namespace.of(id);
@@ -130,9 +163,10 @@ final class MissingHistory {
   }
 
   /**
-   * Stores the records of all slices. It must precede the entities: see {@link ImportSlice}.
+   * Stores the records of all slices in the target. This method must be called before the entities
+   * are written: see {@link ImportSlice}.
    *
-   * @param lastOffset at which the imported history ends
+   * @param lastOffset the last offset of the imported history
    */
   void write(RaftStorage target, long lastOffset, List<List<OffsetRange>> gapsBySlice) {
     addInheritedMarks();
@@ -159,7 +193,9 @@ final class MissingHistory {
   }
 
   /**
-   * Most slices need only the last request. It is not awaited, so that the slices share commits.
+   * Writes the records of one slice, in as many requests as necessary. Most slices need only the
+   * last request. The method does not wait for the response to that request, so that the requests
+   * of different slices can share Raft commits.
    */
   private CompletionStage<Done> writeSlice(
       RaftStorage target, int slice, long lastOffset, List<OffsetRange> allGaps) {

@@ -18,13 +18,16 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Gives the rows of an export their offsets. A row keeps the exported one if it can, because
- * projections have stored these offsets, often in a database that the import can't reach.
+ * Assigns offsets to the rows that are imported from an export file. A row keeps its exported
+ * offset if possible, because projections have stored these offsets, often in a database that the
+ * import cannot access.
  *
- * <p>A renamed id can't keep them: an offset consists of a microsecond and the slice of its id. So
- * a row that moves from slice 821 to 156 gets the offset of slice 156 in the same microsecond.
- * Another group may have assigned this one too. So such rows wait until all offsets are known, and
- * then take the next free microsecond.
+ * <p>The rows of a renamed persistence id usually cannot keep their offsets, because an offset of
+ * the event store consists of a microsecond and the slice of the id. For example, a row that moves
+ * from slice 821 to slice 156 needs the offset of slice 156 in the same microsecond. Another Raft
+ * group may already have assigned that offset to a different row. Such rows are therefore buffered
+ * on disk until all other offsets are known, and are moved to the next free microsecond if their
+ * offset is in use.
  */
 final class OffsetAssignment {
   private final long exportedTo;
@@ -32,7 +35,10 @@ final class OffsetAssignment {
   private final DiskTables.Table taken;
   private final DiskTables.Table waiting;
 
-  /** How far each row has moved, by its exported offset. */
+  /**
+   * The difference between the new offset and the exported offset of each row, keyed by the
+   * exported offset. A row that keeps its offset has the value 0.
+   */
   private final DiskTables.Table moved;
 
   private long maxDistance;
@@ -50,7 +56,13 @@ final class OffsetAssignment {
     this.moved = scan.table("moved-offsets");
   }
 
-  /** An event or a state without an offset follows all that was exported, and earlier lines. */
+  /**
+   * Passes a row on with its offset, or buffers it until {@link #finish} if its offset must move to
+   * another slice. An event or a state without an offset receives an offset after all exported
+   * offsets and after the offsets of earlier lines.
+   *
+   * @param exportedId the persistence id with which the row was exported, before any renaming
+   */
   void add(SourceRow row, String exportedId) {
     var slice = Slices.sliceOf(row.id());
     var offset = row.offset();
@@ -84,7 +96,10 @@ final class OffsetAssignment {
     return isFree;
   }
 
-  /** Passes the waiting rows on, in their old order, and returns the highest offset. */
+  /**
+   * Assigns new offsets to the buffered rows, and passes the rows on in the order of their exported
+   * offsets. Returns the last offset of the imported history.
+   */
   long finish() {
     waiting.entries().forEach(this::move);
     return Math.max(last, lastMoved);
@@ -104,7 +119,11 @@ final class OffsetAssignment {
     out.accept(new SourceRow(row.id(), row.item(), offset));
   }
 
-  /** The gaps of each slice, without the offsets that renamed or added rows have there. */
+  /**
+   * Returns the gaps of each slice, indexed by slice. A gap is a range of offsets that no write has
+   * used, and within which no query may resume. If a renamed or added row now has an offset inside
+   * an exported gap, the gap is split to exclude that offset.
+   */
   List<List<OffsetRange>> gapsBySlice(List<ExportLine.Gap> exported) {
     var bySlice = Stream.<List<OffsetRange>>generate(ArrayList::new).limit(Slices.COUNT).toList();
     for (var gap : exported) {

@@ -37,10 +37,13 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Collects the lines of one projection in an export, and stores it with its offsets and its view.
+ * Collects the lines of one projection from an export file, and stores the projection in the
+ * target, with its offsets, its records of skipped events, and the rows of its view (the tables
+ * that the projection maintains in the event store).
  *
- * <p>An edit anywhere in the file keeps all projections from being imported. So the rows wait on
- * disk until the whole file has been read, and are written after the entities.
+ * <p>An edited event or state anywhere in the file prevents all projections from being imported.
+ * The rows of the view are therefore buffered on disk until the whole file has been read, and are
+ * written after the entities.
  */
 final class ProjectionLines {
   private static final int COMMIT_BYTES = 128 << 10;
@@ -56,7 +59,9 @@ final class ProjectionLines {
   private boolean lacksIndexKeys;
 
   /**
-   * @param number of the line
+   * Starts to collect a projection from its line of type {@code projection}.
+   *
+   * @param number the line number of that line in the file
    */
   ProjectionLines(ExportLine.Projection line, long number, ScanContext scan) {
     CopyFailures.require(!line.projection().isEmpty(), "The line needs a `projection`.");
@@ -71,7 +76,12 @@ final class ProjectionLines {
     }
   }
 
-  /** The later pause counts, and an export has the one that counts for each instance. */
+  /**
+   * Converts the exported state of one projection instance. When both the projection and an
+   * instance have a request to pause or resume, the later request applies. An export contains the
+   * effective value for each instance, so the instance's request is stored with a later position
+   * (2) than the projection's request (1).
+   */
   private static Instance instanceOf(ExportLine.Instance line) {
     var instance =
         new Instance(line.key(), new Pause(line.paused(), 2), line.sources())
@@ -146,7 +156,7 @@ final class ProjectionLines {
                 "The view has " + expected + " rows, but the file has " + rowCount + "."));
   }
 
-  /** The target must not have the projection. */
+  /** Stores the projection in the target, which must not contain the projection yet. */
   void write(RaftStorage target) {
     var stored = target.projection(line.projection());
     var buildNumber = CompletionStages.await(stored.state(Optional.empty())).header().buildNumber();
@@ -193,7 +203,12 @@ final class ProjectionLines {
     return gap;
   }
 
-  /** Only the application can compute the index keys of an edited row, which a backfill does. */
+  /**
+   * Returns the state of the view's indexes. If the index keys of any row are unknown, for example
+   * because the row was edited, all indexes are marked as incomplete. Only the application can
+   * compute these keys, which it does in a backfill, a pass that adds the existing rows to the
+   * indexes.
+   */
   private Indexes indexesOf(ExportLine.View view) {
     var complete = lacksIndexKeys ? List.<String>of() : view.completeIndexes();
     var needsBackfill = view.backfilling() || !complete.equals(view.indexes());
@@ -201,7 +216,10 @@ final class ProjectionLines {
         view.indexes(), complete, Optional.of(Bytes.EMPTY).filter(it -> needsBackfill), 0);
   }
 
-  /** An export has no version for each row, so all count as rows of the newest release. */
+  /**
+   * Returns the newest release of the application that has written to the view. An export does not
+   * record a version for each row, so all rows are imported with the version of this release.
+   */
   private Release release() {
     return line.view()
         .flatMap(ExportLine.View::release)

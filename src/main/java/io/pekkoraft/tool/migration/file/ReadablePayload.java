@@ -13,24 +13,38 @@ import java.io.StringWriter;
 import java.util.Optional;
 
 /**
- * Shows a payload as JSON, without the application's classes and settings. So an import gets the
- * same JSON from the same bytes as the export did, and can tell whether it was edited.
+ * Renders a serialized payload as JSON for an export file, without using the application's classes
+ * or settings. Because the result depends only on the stored payload, an import computes the same
+ * JSON as the export did, and can detect whether a user has edited the JSON in the file.
  */
 public final class ReadablePayload {
-  /** The ids of Pekko's serializers. */
+  /**
+   * The identifier of Pekko's serializer for strings. The next three constants are also identifiers
+   * of Pekko's serializers.
+   */
   private static final int STRING = 20;
 
   static final int JACKSON_JSON = 31;
   static final int JACKSON_CBOR = 33;
   private static final int QUERY_OFFSET = 39;
 
-  /** An application may give Jackson further ids. Their payloads begin like any object of it. */
+  /**
+   * The first byte of an object that Jackson has encoded as CBOR. An application may register
+   * Jackson serializers under additional identifiers, so their payloads are recognized by the first
+   * byte.
+   */
   private static final byte CBOR_OBJECT = (byte) 0xbf;
 
-  /** Bounds the memory for a payload that was compressed very well. */
+  /**
+   * The maximum size of a payload after decompression. The limit bounds the memory that a highly
+   * compressed payload can consume.
+   */
   private static final int MAX_BYTES = 128 << 20;
 
-  /** jq 1.6 refuses a whole file if one line has objects within objects, 128 deep. */
+  /**
+   * The limits for parsing a payload. The nesting depth is restricted because jq 1.6 rejects a
+   * whole file if the objects in one line are nested 128 levels deep.
+   */
   private static final StreamReadConstraints LIMITS =
       StreamReadConstraints.builder().maxStringLength(MAX_BYTES).maxNestingDepth(100).build();
 
@@ -49,7 +63,11 @@ public final class ReadablePayload {
     return serializerId == QUERY_OFFSET && manifest.equals("SEQ");
   }
 
-  /** JSON on one line, with all digits of its numbers; empty for bytes of any other kind. */
+  /**
+   * Returns the payload as JSON on one line, with numbers in full precision. Returns empty if the
+   * payload is not a string, a sequence offset, JSON or CBOR, or if it exceeds the limits on size
+   * and nesting.
+   */
   public static Optional<String> of(int serializerId, String manifest, byte[] bytes) {
     if (isText(serializerId, manifest)) {
       return Optional.of(TextNode.valueOf(new String(bytes, UTF_8)).toString());
@@ -81,7 +99,8 @@ public final class ReadablePayload {
         return Optional.empty();
       }
     }
-    // Half of a surrogate pair becomes a question mark, as it would in the file.
+    // Encode and decode the text, so that an unpaired surrogate becomes a question mark, as it
+    // would in the export file.
     return Optional.of(new String(text.toString().getBytes(UTF_8), UTF_8));
   }
 }

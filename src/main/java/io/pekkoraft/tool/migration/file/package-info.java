@@ -1,7 +1,8 @@
 /**
- * Reads an export, the JSON Lines file that {@code pekko-raft export} writes, as a source of an
- * import, in {@code ExportSource}. A user may have edited or written the file, so each line is
- * checked, and an edited file is imported without its projections. This package uses the pipeline
- * in its parent, and no other source.
+ * Reads an export, the JSON Lines file that {@code pekko-raft ctl export} writes, as the source of
+ * an import ({@code migrate from-export}). The entry point is {@code ExportSource}. A user may have
+ * edited or written the file, so each line is validated, and an edited file is imported without its
+ * projections. This package depends on the import pipeline in its parent package, but not on the
+ * other sources.
  */
 package io.pekkoraft.tool.migration.file;

@@ -27,13 +27,14 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * Copies the event store into the tables of pekko-persistence-jdbc, so that an application can go
- * back to PostgreSQL ({@code migrate to-jdbc}). It checks, copies and compares, in three passes,
- * while the application is stopped.
+ * Copies the event store (the source) into the tables of pekko-persistence-jdbc (the target), so
+ * that an application can return to PostgreSQL. This class implements {@code migrate to-jdbc}. The
+ * application must be stopped. The copy makes three passes over the persistence ids: it checks that
+ * the tables can store the data, copies the data, and compares both sides.
  *
- * <p>Invariant: for each id, the items of the target are a prefix of those of the source. So the
- * target itself shows where an interrupted copy continues, and a target with other data is
- * recognized before the first write.
+ * <p>Invariant: for each persistence id, the items in the target (events, snapshots and so on) are
+ * a prefix of the items in the source. The target itself therefore shows where an interrupted copy
+ * must continue, and a target that contains other data is detected before the first write.
  */
 public final class CopyToJdbc {
   private static final int MAX_BATCH_ITEMS = 500;
@@ -50,15 +51,17 @@ public final class CopyToJdbc {
   private final OffsetRenumbering numbers;
 
   /**
-   * Keeps {@link OffsetRenumbering#base} for a later run, which finds the offsets translated
-   * already.
+   * The file that preserves {@link OffsetRenumbering#base} for later runs. The base depends on the
+   * offsets of the projections, so a later run could not compute it again after these offsets have
+   * been translated.
    */
   private final ChecksummedFile savedBase;
 
   /**
-   * Checks that everything can be copied, and changes nothing.
+   * Checks that all data can be copied, without changing either side.
    *
-   * @throws IllegalStateException with all obstacles
+   * @throws IllegalStateException if the copy is not possible. The message lists the problems that
+   *     were found
    */
   public static CopyToJdbc plan(
       RaftStorage source, JdbcStorage target, ProjectionOffsets projections, PassRunner passes) {
@@ -112,7 +115,10 @@ public final class CopyToJdbc {
   }
 
   /**
-   * @throws IllegalStateException unless both sides are equal in the end
+   * Copies the rows that are missing from the target, and then compares both sides.
+   *
+   * @throws IllegalStateException if the source and the target are not equal after the copy, or if
+   *     the source or the offset of a projection has changed in the meantime
    */
   public CopyTotals run() {
     return CopyFailures.explained(
@@ -138,7 +144,9 @@ public final class CopyToJdbc {
   }
 
   /**
-   * Lets the projections continue in the tables, after {@link #run}. Returns the lines to print.
+   * Translates the offsets of the projections, so that the projections can continue on the JDBC
+   * tables, and writes them to the offset table if one was given. Call this method after {@link
+   * #run}. Returns the lines to print for the operator.
    */
   public List<String> translateOffsets() {
     return CopyFailures.explained(
@@ -197,7 +205,12 @@ public final class CopyToJdbc {
     }
   }
 
-  /** Checks the invariant, and returns the items that the target lacks. */
+  /**
+   * Checks that the target's rows for a persistence id are a prefix of the source's rows, and
+   * returns the remaining rows of the source, with translated offsets.
+   *
+   * @param onEqual receives each item that the target already contains
+   */
   private Iterator<SourceRow> missing(String id, Consumer<EntityItem> onEqual) {
     var originals =
         source

@@ -25,9 +25,17 @@ import java.util.regex.Pattern;
 import org.apache.pekko.Done;
 import org.postgresql.PGConnection;
 
-/** Runs statements, on as many connections as there are concurrent callers. Thread-safe. */
+/**
+ * Runs the SQL statements of a migration on PostgreSQL, MySQL or MariaDB. Idle connections are
+ * reused, and a new connection is opened when all are busy, so there are as many connections as
+ * concurrent callers. This class is thread-safe.
+ */
 public final class JdbcDatabase implements AutoCloseable {
-  /** The driver logs a URL that it can't parse, with its password. The field keeps the level. */
+  /**
+   * The logger of the PostgreSQL driver. It is switched off, because the driver logs a URL that it
+   * cannot parse, including the password. This field prevents the logger from being
+   * garbage-collected, which would reset its level.
+   */
   private static final Logger DRIVER_LOG = Logger.getLogger("org.postgresql");
 
   private static final String NO_DRIVER =
@@ -36,7 +44,10 @@ public final class JdbcDatabase implements AutoCloseable {
           + " com.mysql:mysql-connector-j (for jdbc:mysql:) from Maven Central, and pass its jar to"
           + " --driver.";
 
-  /** The SQLSTATE in PostgreSQL, and in MySQL. */
+  /**
+   * The SQLSTATE codes with which PostgreSQL and MySQL, respectively, report a table that does not
+   * exist.
+   */
   private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02");
 
   private final String url;
@@ -52,8 +63,10 @@ public final class JdbcDatabase implements AutoCloseable {
   }
 
   /**
-   * @param drivers has the JDBC driver for the URL
-   * @throws IllegalStateException if it has none
+   * Loads the JDBC driver for the URL, without connecting to the database yet.
+   *
+   * @param drivers the class loader from which to load the driver
+   * @throws IllegalStateException if the class loader has no driver for the URL
    */
   public JdbcDatabase(String url, ClassLoader drivers) {
     DRIVER_LOG.setLevel(Level.OFF);
@@ -67,7 +80,7 @@ public final class JdbcDatabase implements AutoCloseable {
             .get();
   }
 
-  /** Also true for MariaDB. Otherwise it is PostgreSQL. */
+  /** Returns true if the database is MySQL or MariaDB, and false if it is PostgreSQL. */
   public boolean isMySql() {
     return !url.startsWith("jdbc:postgresql:");
   }
@@ -76,17 +89,21 @@ public final class JdbcDatabase implements AutoCloseable {
     return String.format(Locale.ROOT, template, parts);
   }
 
-  /** The first column of the first row. */
+  /** Runs a query, and returns the first column of the first row as a string. */
   String value(String sql, Object... parameters) {
     return query(sql, row -> row.getString(1), parameters).get(0);
   }
 
-  /** Like {@link #value}, but MySQL includes the changes of open transactions. */
+  /**
+   * Runs a query like {@link #value}, but at the isolation level {@code READ UNCOMMITTED}. In
+   * MySQL, the result then includes the changes of open transactions.
+   */
   String uncommittedValue(String sql) {
     return withConnection(
         connection -> {
           try (var statement = connection.createStatement()) {
-            statement.execute("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED"); // For one query.
+            // Applies only to the next query.
+            statement.execute("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
             var row = statement.executeQuery(sql);
             row.next();
             return row.getString(1);
@@ -108,13 +125,17 @@ public final class JdbcDatabase implements AutoCloseable {
         });
   }
 
-  /** Reads a result of any size, and holds only {@code fetchRows} of it in memory. */
+  /**
+   * Runs a query and passes each row to the visitor. The result may have any size, because at most
+   * {@code fetchRows} rows are held in memory.
+   */
   void stream(String sql, int fetchRows, RowVisitor visitor, Object... parameters) {
     withConnection(
         connection -> {
-          connection.setAutoCommit(false); // Otherwise PostgreSQL's driver fetches all rows.
+          // With auto-commit, PostgreSQL's driver would fetch all rows at once.
+          connection.setAutoCommit(false);
           try (var statement = connection.prepareStatement(sql)) {
-            // MySQL's own driver streams only with this value.
+            // MySQL Connector/J streams a result only if the fetch size is Integer.MIN_VALUE.
             statement.setFetchSize(url.startsWith("jdbc:mysql:") ? Integer.MIN_VALUE : fetchRows);
             bind(statement, List.of(parameters));
             for (var rows = statement.executeQuery(); rows.next(); ) {
@@ -127,8 +148,10 @@ public final class JdbcDatabase implements AutoCloseable {
   }
 
   /**
-   * Streams a result of PostgreSQL whose fields need no escapes. Unlike the cursor of {@link
-   * #stream}, this lets the server use parallel workers.
+   * Runs a query with PostgreSQL's {@code COPY TO STDOUT}, and passes the fields of each row to the
+   * visitor. Unlike the cursor that {@link #stream} uses, this lets the server use parallel
+   * workers. The fields are not unescaped, so they must not contain characters that {@code COPY}
+   * escapes.
    */
   void copyOut(String sql, Consumer<String[]> visitor) {
     withConnection(
@@ -145,7 +168,10 @@ public final class JdbcDatabase implements AutoCloseable {
         });
   }
 
-  /** The qualified names of the tables in all schemas that have a column. */
+  /**
+   * Returns the qualified names of the tables, in all schemas, that have a column with the given
+   * name.
+   */
   Set<String> tablesWith(String column) {
     return withConnection(
         connection -> {
@@ -162,7 +188,10 @@ public final class JdbcDatabase implements AutoCloseable {
         });
   }
 
-  /** The hosts and ports in the URL. */
+  /**
+   * Returns the hosts and ports in the connection's URL, or the empty string if they cannot be
+   * found.
+   */
   String server() {
     var hosts =
         Pattern.compile("//([\\w.:,\\[\\]-]+)/")
@@ -171,8 +200,8 @@ public final class JdbcDatabase implements AutoCloseable {
   }
 
   /**
-   * The columns of a table with their widths, which for text are in characters; none if it is
-   * missing.
+   * Returns the width of each column of a table, keyed by the column's name in lower case. The
+   * width of a text column is in characters. The map is empty if the table does not exist.
    */
   Map<String, Integer> columns(String table) {
     return withConnection(
@@ -195,7 +224,12 @@ public final class JdbcDatabase implements AutoCloseable {
         });
   }
 
-  /** Executes each statement with each of its lists of parameters, all in one transaction. */
+  /**
+   * Executes batches of updates in a single transaction.
+   *
+   * @param batches a map from each SQL statement to its parameter lists. The statement is executed
+   *     once for each list
+   */
   void update(Map<String, List<List<?>>> batches) {
     withConnection(
         connection -> {
@@ -230,7 +264,7 @@ public final class JdbcDatabase implements AutoCloseable {
         idle.add(connection);
         return result;
       } catch (SQLException | RuntimeException e) {
-        connection.close(); // Also rolls back.
+        connection.close(); // Closing the connection also rolls back an open transaction.
         throw e;
       }
     } catch (SQLException e) {
@@ -239,8 +273,10 @@ public final class JdbcDatabase implements AutoCloseable {
   }
 
   /**
-   * Compiling a statement would take PostgreSQL longer than running it. MySQL would cut a list of
-   * tags after 1 KiB.
+   * Opens and configures a connection. In PostgreSQL, JIT compilation is disabled, because
+   * compiling a statement would take longer than running it. In MySQL, the length limit of {@code
+   * group_concat} is raised, because the default would truncate an event's list of tags after 1
+   * KiB.
    */
   private Connection connect() throws SQLException {
     var connection = driver.connect(url, new Properties());
@@ -256,7 +292,10 @@ public final class JdbcDatabase implements AutoCloseable {
     }
   }
 
-  /** The message leaves out the URL, which may have a password, and the values of a batch. */
+  /**
+   * Wraps a database error in an exception for the operator. The message omits the URL, which may
+   * contain a password, and the parameter values of a failed batch.
+   */
   private IllegalStateException failure(SQLException e) {
     var message = Objects.requireNonNullElse(e.getNextException(), e).getMessage();
     return new IllegalStateException(

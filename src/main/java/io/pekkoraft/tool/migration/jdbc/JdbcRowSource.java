@@ -27,20 +27,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the tables of pekko-persistence-jdbc that {@link JdbcSource} can't: those in MySQL and
- * MariaDB, whose rows have no version to compare, and those of the legacy schema, whose blobs must
- * be opened for the check.
+ * Reads the tables of pekko-persistence-jdbc as the source of an import, by fetching all rows in
+ * each run. This source is used where the incremental {@link JdbcSource} does not work: for MySQL
+ * and MariaDB, whose rows have no version that would reveal a change, and for the plugin's legacy
+ * schema, whose blobs must be decoded before they can be checked.
  *
- * @param tagSeparator between the tags of the legacy schema; empty if it is not known
- * @param ids the chosen {@link NameSpellings} of persistence ids
- * @param tags the chosen spellings of tags
+ * @param tagSeparator the separator between the tags of an event in the legacy schema, or the empty
+ *     string if the operator has not specified it
+ * @param ids the spellings that the operator has chosen for persistence ids that MySQL treats as
+ *     equal (see {@link NameSpellings})
+ * @param tags the spellings that the operator has chosen for tags that MySQL treats as equal
  */
 public record JdbcRowSource(
     JdbcTables tables, String tagSeparator, Set<String> ids, Set<String> tags)
     implements RowSource {
   private static final int FETCH_EVENTS = 256;
 
-  /** Snapshots and states may be large. */
+  /**
+   * The fetch size for snapshots and durable states. It is small, because these rows may be large.
+   */
   private static final int FETCH_OTHERS = 8;
 
   @Override
@@ -111,7 +116,8 @@ public record JdbcRowSource(
 
     private EntityItem event(ResultSet row) throws SQLException, IOException {
       var number = row.getLong("sequence_number");
-      if (row.getBoolean("deleted")) { // A legacy blob does not know this.
+      // Check the column first, because a legacy blob does not record the deletion.
+      if (row.getBoolean("deleted")) {
         return new EntityItem.Deletion(number);
       } else if (!tables.isLegacy(Part.EVENTS)) {
         return new EntityItem.Event(JdbcRows.event(row, tagsOf(row.getString("hex_tags"))));
@@ -131,7 +137,11 @@ public record JdbcRowSource(
           .collect(Collectors.toSet());
     }
 
-    /** The plugin compares these tags in the JVM, so the collation does not matter. */
+    /**
+     * Splits the tags of an event in the legacy schema. Different spellings are not merged here,
+     * because the plugin compares these tags in the JVM, where the database's collation does not
+     * apply.
+     */
     private Set<String> legacyTags(@Nullable String joined) {
       if (joined == null) {
         return Set.of();

@@ -14,7 +14,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/** Converts between items and the rows of pekko-persistence-jdbc. */
+/**
+ * Converts between the table rows of pekko-persistence-jdbc and the events, snapshots and durable
+ * states that a migration copies. The constants list the columns of each table, in the current
+ * schema and in the legacy schema.
+ */
 final class JdbcRows {
   static final List<String> EVENT =
       List.of(
@@ -59,7 +63,7 @@ final class JdbcRows {
 
   private JdbcRows() {}
 
-  /** The values of {@link #EVENT}. */
+  /** Returns the column values of an event, in the order of {@link #EVENT}. */
   static List<Object> values(String id, EventRecord event, long offset, boolean isDeleted) {
     var values =
         new ArrayList<Object>(
@@ -148,7 +152,10 @@ final class JdbcRows {
         Bytes.wrap(row.getBytes(prefix + "_payload")));
   }
 
-  /** An unknown time becomes 1, because the event store replaces 0 by the time of the write. */
+  /**
+   * Reads a timestamp in milliseconds since 1970. An unknown time (0 or null) is returned as 1,
+   * because the event store would replace 0 with the time of the write.
+   */
   static long timestamp(ResultSet row, String column) throws SQLException {
     return Math.max(1, row.getLong(column));
   }

@@ -28,12 +28,15 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The tables of pekko-persistence-jdbc in PostgreSQL as the source of an import, while the
- * application may write them. Thread-safe.
+ * Reads the tables of pekko-persistence-jdbc in PostgreSQL as the source of an import. The
+ * application may continue to write to the tables meanwhile. This class is thread-safe.
  *
- * <p>Changes are found by {@link Fingerprint}s, never by the highest {@code ordering}: that column
- * has gaps, a transaction may commit a lower value later, and deletions leave no trace in it. The
- * hash of a row covers its {@code xmin}, the transaction that wrote it, so no payload is read.
+ * <p>PostgreSQL computes a {@link Fingerprint} of each persistence id's rows, so that a run has to
+ * fetch only the ids that have changed. The hash of a row covers the system column {@code xmin},
+ * the id of the transaction that wrote the row, so computing it reads no payloads.
+ *
+ * <p>The highest value of the column {@code ordering} cannot be used to find changes: the column
+ * has gaps, a transaction may commit a lower value later, and deletions leave no trace in it.
  */
 public final class JdbcSource implements MigrationSource {
   private static final int FETCH_ROWS = 4096;
@@ -41,7 +44,10 @@ public final class JdbcSource implements MigrationSource {
   private static final String TAG_HASH = "hashtextextended(tag, event_id)";
   private static final String NO_TAGS = "(SELECT 0::bigint AS event_id, '' AS tag WHERE false)";
 
-  /** Runs a subquery for each of the ranges. */
+  /**
+   * An SQL template that runs a subquery once for each of several ranges of rows. The subquery
+   * refers to the current range as {@code id}, {@code low} and {@code high}.
+   */
   private static final String IN_RANGES =
       "SELECT r.* FROM unnest(?::text[], ?::bigint[], ?::bigint[]) AS wanted(id, low, high),"
           + " LATERAL (%s) r";
@@ -52,7 +58,9 @@ public final class JdbcSource implements MigrationSource {
   private final Optional<String> tags;
 
   /**
-   * @param schema its database is closed with this source
+   * Creates a source that reads the given tables.
+   *
+   * @param schema the tables to read. Closing this source also closes their database
    */
   public JdbcSource(JdbcTables schema) {
     this.schema = schema;
@@ -61,7 +69,12 @@ public final class JdbcSource implements MigrationSource {
     this.tags = schema.tags();
   }
 
-  /** A table, with the columns that all parts have: number, place, deleted, row_hash and bytes. */
+  /**
+   * Returns a subquery for the table of a part (events, snapshots or durable states), extended so
+   * that all parts have these columns: {@code number} (the sequence number or revision), {@code
+   * place} (the offset, or the sequence number of a snapshot), {@code deleted}, {@code row_hash}
+   * and {@code bytes}.
+   */
   private String rows(Part part) {
     var columns =
         "%s AS number, %s AS place, hashtextextended(xmin::text, %2$s) AS row_hash, %s AS bytes";
@@ -123,7 +136,13 @@ public final class JdbcSource implements MigrationSource {
     return new Index(scan.rules());
   }
 
-  /** A tag of up to 1000 bytes fits, in any encoding and namespace. */
+  /**
+   * Reports the tags that are too long for the event store. Only tags of more than 1000 bytes are
+   * fetched, because a shorter tag fits regardless of the database's encoding and the target's
+   * namespace.
+   *
+   * @param rows an SQL table expression with the columns {@code persistence_id} and {@code tag}
+   */
   private void checkTags(String rows, ScanContext scan) {
     database.stream(
         sql("SELECT persistence_id, tag FROM %s WHERE octet_length(tag) > 1000", rows),
@@ -140,7 +159,10 @@ public final class JdbcSource implements MigrationSource {
       this.rules = rules;
     }
 
-    /** The rows that are not left out. */
+    /**
+     * Returns a subquery for the rows that are copied. It excludes the outdated, oversized
+     * snapshots that the operator has chosen to skip.
+     */
     private String copied(Part part) {
       return sql("(SELECT * FROM %s r WHERE NOT (%s))", rows(part), isSkipped(part));
     }
@@ -176,7 +198,11 @@ public final class JdbcSource implements MigrationSource {
       }
     }
 
-    /** Scans all tables at one instant. A join finds the tags faster than lookups would. */
+    /**
+     * Passes the fingerprints of all persistence ids to the consumer, and returns their sum. A
+     * single query scans all tables, so that they are read at the same instant. The tags are read
+     * with a join, which is faster than a lookup for each event.
+     */
     private Fingerprint sumOfAll(BiConsumer<String, Fingerprint> fingerprints) {
       var ofRows =
           "SELECT convert_to(persistence_id, 'UTF8'), '%s', max(number), count(*) FILTER (WHERE NOT"
@@ -196,7 +222,8 @@ public final class JdbcSource implements MigrationSource {
       database.copyOut(
           sql(sorted, query),
           row -> {
-            // PostgreSQL's sum has any size; its low 64 bits are those of a sum of longs.
+            // PostgreSQL's sum has arbitrary precision. Keep its low 64 bits, which equal the
+            // overflowing sum of the same values as Java longs.
             var hash = new BigInteger(row[4]).longValue();
             var rows =
                 new Rows(
@@ -209,7 +236,10 @@ public final class JdbcSource implements MigrationSource {
       return sum.get();
     }
 
-    /** The database returns only the rows that may break a rule. */
+    /**
+     * Applies the {@link RowRules} to the rows in the given ranges. The query filters the rows in
+     * the database, so only rows that may violate a rule are fetched.
+     */
     @Override
     public void check(Part part, List<Range> ranges) {
       if (ranges.isEmpty()) {
@@ -311,7 +341,10 @@ public final class JdbcSource implements MigrationSource {
     };
   }
 
-  /** The plugin's schema has such an index, which spares a scan. */
+  /**
+   * Returns true if the journal table has a unique index on {@code ordering}, as it does in the
+   * plugin's schema. The scan for events with duplicate offsets can then be skipped.
+   */
   private boolean isOrderingUnique() {
     var query =
         """
@@ -321,7 +354,11 @@ public final class JdbcSource implements MigrationSource {
     return !database.query(query, row -> true, tables.get(Part.EVENTS)).isEmpty();
   }
 
-  /** Changes whenever a transaction ends that has written anything on this server. */
+  /**
+   * Returns PostgreSQL's current transaction snapshot, which changes whenever a transaction that
+   * has written anything on this server commits or aborts. If the value is unchanged, the tables do
+   * not have to be scanned again.
+   */
   private String version() {
     return database.value("SELECT txid_current_snapshot()::text");
   }

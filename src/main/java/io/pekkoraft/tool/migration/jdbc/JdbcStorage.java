@@ -13,12 +13,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The tables of pekko-persistence-jdbc 1.1 in PostgreSQL, as the target of a {@link CopyToJdbc}. It
- * also tells beforehand which rows they would refuse, such as an id that is wider than its column.
- * Thread-safe.
+ * Reads and writes the tables of pekko-persistence-jdbc 1.1 in PostgreSQL, as the target of a
+ * {@link CopyToJdbc}. It can also determine in advance which rows the tables would reject, for
+ * example because a persistence id is longer than its column allows. This class is thread-safe.
  */
 public final class JdbcStorage {
-  /** The default names. */
+  /** The default names of the plugin's tables. */
   public static final List<String> TABLES =
       List.of("event_journal", "event_tag", "snapshot", "durable_state");
 
@@ -68,8 +68,12 @@ public final class JdbcStorage {
   private record Insert(Table table, List<Object> values) {}
 
   /**
-   * @param names other names for some of the {@link #TABLES}, as they are written in SQL
-   * @throws IllegalStateException if the database can't be reached, or a table has another schema
+   * Looks up the columns of the target tables.
+   *
+   * @param names a map from default names in {@link #TABLES} to the names that the application uses
+   *     instead, as they are written in SQL
+   * @throws IllegalStateException if the database is unreachable or is not PostgreSQL, or if a
+   *     table does not have the plugin's current schema
    */
   public JdbcStorage(JdbcDatabase database, Map<String, String> names) {
     this.database = database;
@@ -92,7 +96,11 @@ public final class JdbcStorage {
     return new Table(name.isEmpty() ? defaultName : name, columns, widths);
   }
 
-  /** A missing table has no rows. The query names the table as {@code %s}. */
+  /**
+   * Runs a query on a table, or returns an empty list if the table does not exist.
+   *
+   * @param query the SQL text, in which {@code %s} stands for the name of the table
+   */
   private <T> List<T> select(
       Table table,
       String query,
@@ -112,7 +120,8 @@ public final class JdbcStorage {
   }
 
   /**
-   * The rows of an id, as {@link RaftStorage#read} has them. The stream loads one page at a time.
+   * Returns all rows of a persistence id, in the same order as {@link RaftStorage#read}. The stream
+   * loads one page at a time.
    */
   Stream<SourceRow> read(String id) {
     var events =
@@ -130,7 +139,11 @@ public final class JdbcStorage {
     return Paging.concat(List.of(deletion(id).stream(), events, newestFirst, state.stream()));
   }
 
-  /** The plugin marks the last of the deleted events. */
+  /**
+   * Returns the deletion of an id's events as a single row, or an empty list if no events were
+   * deleted. The plugin records a deletion by keeping the last deleted event with its column {@code
+   * deleted} set.
+   */
   private List<SourceRow> deletion(String id) {
     var sql =
         "SELECT sequence_number FROM %s WHERE persistence_id = ? AND deleted ORDER BY 1 DESC LIMIT"
@@ -168,12 +181,18 @@ public final class JdbcStorage {
         number);
   }
 
-  /** Why {@link #write} would refuse the row, and what to do. */
+  /**
+   * Returns the reasons why {@link #write} would fail for the row, phrased as messages for the
+   * operator. The list is empty if the tables can store the row.
+   */
   List<String> refusals(SourceRow row) {
     return insertsOf(row).flatMap(it -> it.table.refusals(it.values).stream()).toList();
   }
 
-  /** Lets the tables assign only higher offsets from now on. */
+  /**
+   * Advances the sequences of the columns {@code ordering} and {@code global_offset}, so that the
+   * tables assign only offsets greater than {@code last} from now on.
+   */
   void reserveOffsetsUpTo(long last) {
     var sql =
         "SELECT setval(s, greatest(nextval(s) - 1, ?, 1)) FROM pg_get_serial_sequence('%s', ?) s";
@@ -184,16 +203,20 @@ public final class JdbcStorage {
         "The columns ordering and global_offset must own their sequences, as BIGSERIAL does.");
   }
 
-  /** Adds the next rows of an id, in one transaction. */
+  /** Inserts the next rows of a persistence id, in one transaction. */
   void write(List<SourceRow> rows) {
-    var batches = new LinkedHashMap<String, List<List<?>>>(); // Events precede their tags.
+    // The map keeps its order, so events are inserted before their tags.
+    var batches = new LinkedHashMap<String, List<List<?>>>();
     for (var insert : rows.stream().map(this::withOffset).flatMap(this::insertsOf).toList()) {
       batches.computeIfAbsent(insert.table.insert(), sql -> new ArrayList<>()).add(insert.values);
     }
     database.update(batches);
   }
 
-  /** No query returns a deletion, so any unused offset will do. */
+  /**
+   * Assigns the next value of the journal's sequence as the offset of a deletion, and returns any
+   * other row unchanged. No query returns a deletion, so any unused offset is suitable.
+   */
   private SourceRow withOffset(SourceRow row) {
     var sql = "SELECT nextval(pg_get_serial_sequence(?, 'ordering'))";
     return row.item() instanceof EntityItem.Deletion

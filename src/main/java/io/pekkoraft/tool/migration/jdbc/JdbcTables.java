@@ -17,9 +17,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds the tables of pekko-persistence-jdbc in a source, and tells their schema. An application
- * need not have all of them. But a renamed table that was taken for an unused one would be lost
- * without a sign, so the source is refused if a table may be overlooked.
+ * Locates the tables of pekko-persistence-jdbc in the source database of an import, and determines
+ * whether they have the current or the legacy schema. It also provides the queries that {@link
+ * JdbcSource} and {@link JdbcRowSource} have in common.
+ *
+ * <p>An application does not have to use all of the plugin's tables. However, if a renamed table
+ * were mistaken for an unused table, its data would be lost silently. The source is therefore
+ * rejected if a table is missing or empty, and another table with the typical columns may hold its
+ * data.
  */
 public final class JdbcTables {
   private static final String JOURNAL = "event_journal";
@@ -38,9 +43,14 @@ public final class JdbcTables {
   private final boolean dropsDeleted;
 
   /**
-   * @param given the operator's names by the default ones; empty for a table that is unused
-   * @param dropsDeleted whether events that an old plugin has only marked as deleted are left out
-   * @throws IllegalStateException if the database can't be reached, or a table may be overlooked
+   * Locates the tables and inspects their columns.
+   *
+   * @param given a map from default table names to the names that the operator has specified with
+   *     {@code --table}. An empty name declares that the application does not use the table
+   * @param dropsDeleted true if the operator accepts that the copy omits events that an old version
+   *     of the plugin has only marked as deleted
+   * @throws IllegalStateException if the database is unreachable, or if a table that the
+   *     application uses might be overlooked
    */
   public JdbcTables(JdbcDatabase database, Map<String, String> given, boolean dropsDeleted) {
     this.dropsDeleted = dropsDeleted;
@@ -76,8 +86,11 @@ public final class JdbcTables {
   }
 
   /**
-   * @param typicalColumns by which such a table is recognized under another name
-   * @return the name in SQL; empty if the table is unused
+   * Locates one of the plugin's tables.
+   *
+   * @param typicalColumns the columns by which such a table is recognized if it has been renamed
+   * @return the table's name as it is written in SQL, or empty if the application does not use the
+   *     table
    */
   private Optional<String> find(String defaultName, String... typicalColumns) {
     var name = names.getOrDefault(defaultName, defaultName);
@@ -105,7 +118,11 @@ public final class JdbcTables {
     return Optional.empty();
   }
 
-  /** The plugin's script may have left an empty table beside the one that the application uses. */
+  /**
+   * Fails if another table with the typical columns contains rows. This check is made when the
+   * table with the default name is empty, because the plugin's schema script may have left an empty
+   * table next to the table that the application uses.
+   */
   private void requireNoRenamedTable(String defaultName, String... typicalColumns) {
     var filled =
         tablesWith(typicalColumns).stream()
@@ -151,7 +168,10 @@ public final class JdbcTables {
     return legacyParts.contains(part);
   }
 
-  /** Whether they need a {@link JdbcRowSource} instead of a {@link JdbcSource}. */
+  /**
+   * Returns true if each run must read all rows with a {@link JdbcRowSource}, because the
+   * incremental {@link JdbcSource} does not support the database or the schema.
+   */
   public boolean areReadAsWhole() {
     return database.isMySql() || !legacyParts.isEmpty();
   }
@@ -159,7 +179,8 @@ public final class JdbcTables {
   void check(SourceFindings findings) {
     unused.forEach(table -> findings.difference("These tables are taken as unused.", table));
     if (parts.containsKey(Part.EVENTS)) {
-      // Later plugins keep one such row, for its number.
+      // Report only ids with several rows that are marked as deleted. Newer versions of the plugin
+      // keep one such row, to preserve its sequence number.
       var query = "SELECT persistence_id FROM %s WHERE deleted GROUP BY 1 HAVING count(*) > 1";
       database.stream(
           sql(query, parts.get(Part.EVENTS)),
@@ -175,7 +196,11 @@ public final class JdbcTables {
     }
   }
 
-  /** Hashes of other tables can't be compared. */
+  /**
+   * Returns a text that identifies the source by its first table and its database. In PostgreSQL,
+   * the text contains the table's OID rather than its name, because the row hashes that an earlier
+   * run has recorded cannot be compared with the hashes of a different table.
+   */
   String identity() {
     return database.value(
         database.isMySql()
@@ -189,7 +214,9 @@ public final class JdbcTables {
   }
 
   /**
-   * Only a privileged user may ask MySQL whether it replicates, but a replica is usually read-only.
+   * Returns true if the database appears to be a replica. In MySQL, only a privileged user may
+   * query the replication status, so this method checks whether the server is read-only, as a
+   * replica usually is.
    */
   boolean isStandby() {
     var query =
@@ -213,7 +240,12 @@ public final class JdbcTables {
     return !database.query(query, row -> true, all).isEmpty();
   }
 
-  /** Each write of the plugin changes this sum. MySQL shows its locks only to a privileged user. */
+  /**
+   * Returns true if an open MySQL transaction has changed the table of the given part. MySQL shows
+   * its locks only to a privileged user. This method therefore computes a row count and a sum that
+   * each write of the plugin changes, once with and once without uncommitted rows, and compares the
+   * results.
+   */
   private boolean hasUncommittedRows(Part part) {
     var summed =
         switch (part) {
@@ -225,7 +257,10 @@ public final class JdbcTables {
     return !database.uncommittedValue(query).equals(database.value(query));
   }
 
-  /** The highest offset of the events, and that of the durable states. */
+  /**
+   * Returns two values: the highest offset of the events, and the highest offset of the durable
+   * states.
+   */
   List<String> lastOffsets() {
     return List.of(highest(Part.EVENTS, "ordering"), highest(Part.STATE, "global_offset"));
   }

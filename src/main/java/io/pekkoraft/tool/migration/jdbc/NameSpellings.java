@@ -9,15 +9,24 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Finds the names that MySQL takes as equal. With its usual collations, {@code bob} and {@code Bob}
- * are one entity, whose rows keep their own spellings; a copy by rows would split it in two. Only
- * the server knows its collation, so it makes all comparisons.
+ * Finds the persistence ids or tags that are spelled differently but that MySQL treats as equal,
+ * and maps them to the spelling that the operator has chosen.
  *
- * @param tables those in which the column names the same things
- * @param option with which the operator chooses a spelling
+ * <p>With MySQL's usual collations, {@code bob} and {@code Bob} are the same entity, although each
+ * row keeps the spelling with which it was written. The event store compares names exactly, so
+ * copying the rows unchanged would split the entity in two. All comparisons are made in SQL,
+ * because they depend on the server's collation.
+ *
+ * @param tables the tables in which {@code column} refers to the same set of names
+ * @param option the command-line option with which the operator chooses a spelling, for use in
+ *     messages
  */
 record NameSpellings(JdbcDatabase database, List<String> tables, String column, String option) {
-  /** Returns the chosen name for each stored spelling of it, and reports those without a choice. */
+  /**
+   * Returns a map from each stored spelling of a chosen name to the chosen name. Names with several
+   * spellings are reported to the findings, and prevent the copy unless the operator has chosen a
+   * spelling.
+   */
   Map<String, String> resolve(Set<String> chosen, SourceFindings findings) {
     var renamed = new HashMap<String, String>();
     for (var name : chosen) {
@@ -39,7 +48,10 @@ record NameSpellings(JdbcDatabase database, List<String> tables, String column, 
     return renamed;
   }
 
-  /** Looks within each table and between them, because their collations may differ. */
+  /**
+   * Returns the names that are stored with more than one spelling. The queries search both within
+   * each table and between the tables, because the tables may have different collations.
+   */
   private Stream<String> ambiguousNames() {
     var within = "SELECT %1$s FROM %2$s GROUP BY 1 HAVING min(hex(%1$s)) <> max(hex(%1$s))";
     var between =

@@ -4,23 +4,38 @@ import java.util.Arrays;
 import java.util.stream.LongStream;
 
 /**
- * Translates the offsets of the event store into those of the tables, and keeps their order.
+ * Translates the offsets of the event store into offsets for the tables of pekko-persistence-jdbc,
+ * and preserves their order. {@link CopyToJdbc} uses it for events, durable states and the offsets
+ * of projections.
  *
- * <p>They can't be copied: pekko-persistence-jdbc takes each unused number for an open transaction,
- * and counts through them. So the offsets that have come from tables stay, and the others get the
- * numbers after them. If the tables had ended at 1200, the first later event gets 1201. Events and
- * states share these numbers, so an offset is translated without knowing its query.
+ * <p>The event store's offsets are derived from a time, so they are large and far apart. They
+ * cannot be copied, because pekko-persistence-jdbc assumes that each unused number belongs to an
+ * open transaction, and iterates over these numbers. Offsets that were originally imported from
+ * JDBC tables are therefore kept, and all other offsets are replaced with the consecutive numbers
+ * that follow. For example, if the original tables ended at offset 1200, the first later event
+ * receives 1201.
  *
- * @param base no offset that stays is higher
- * @param replaced the sorted offsets of the events and states that get new ones
+ * <p>Events and durable states share one numbering, so an offset can be translated without knowing
+ * from which query it came.
+ *
+ * @param base the highest offset that is kept. The new numbers start after it
+ * @param replaced the offsets of the events and states that receive new numbers, in ascending order
  */
 record OffsetRenumbering(long base, long[] replaced) {
-  /** Higher offsets are derived from a time, also those of a copy from Cassandra. */
+  /**
+   * The exclusive upper limit for offsets that are assumed to come from a database sequence, and
+   * are therefore kept. Higher offsets are derived from a time, either by the event store or by an
+   * import from Cassandra.
+   */
   private static final long MAX_COUNTED = 1L << 44;
 
   /**
-   * @param held the offsets of projections. Their events may be deleted, and a new event with such
-   *     a number would be skipped
+   * Computes the renumbering.
+   *
+   * @param stored the offsets of all events and durable states in the event store
+   * @param held the offsets that projections have stored. They count toward the base, because their
+   *     events may have been deleted, and a projection would skip another event that received such
+   *     a number
    */
   static OffsetRenumbering of(LongStream stored, LongStream held) {
     var all = stored.toArray();
@@ -36,7 +51,11 @@ record OffsetRenumbering(long base, long[] replaced) {
     return offset < MAX_COUNTED;
   }
 
-  /** An offset that no entry has becomes that of the last entry before it. */
+  /**
+   * Returns the offset in the JDBC tables that corresponds to an offset of the event store. If an
+   * offset must be replaced but belongs to no stored event or state, the result is the new offset
+   * of the last event or state before it.
+   */
   long translate(long offset) {
     var index = Arrays.binarySearch(replaced, offset);
     return stays(offset) ? offset : base + Math.abs(index + 1);

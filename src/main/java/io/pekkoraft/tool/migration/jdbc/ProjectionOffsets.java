@@ -16,26 +16,40 @@ import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 
 /**
- * The offsets with which projections continue after a {@link CopyToJdbc}.
+ * Reads and translates the offsets of projections, so that the projections can continue after
+ * {@link CopyToJdbc} has copied the event store into PostgreSQL.
  *
- * <p>The copy gives most events new offsets ({@link OffsetRenumbering}). A projection that kept its
- * old one would be far ahead of the tables, and skip all later events.
+ * <p>The copy gives most events new, much lower offsets (see {@link OffsetRenumbering}). A
+ * projection that kept its old offset would be far ahead of the JDBC tables, and would skip all
+ * later events.
  *
- * @param table of {@code JdbcProjection}, in the target's database
- * @param names of the projections that read the copied journal; empty if all do
- * @param others offsets that are stored elsewhere, and whose translation is only printed
+ * @param table the name of the offset table of {@code JdbcProjection} in the target database, or
+ *     empty if no offset table is to be read or written
+ * @param names the names of the projections that read the copied journal, or an empty set if all
+ *     projections read it
+ * @param others offsets that are stored elsewhere. Their translations are only printed for the
+ *     operator
  */
 public record ProjectionOffsets(
     JdbcDatabase database, Optional<String> table, Set<String> names, List<Long> others) {
-  /** The manifest of Pekko's {@code Sequence}, which is stored as a decimal number. */
+  /** The manifest of Pekko's {@code Sequence} offset, whose value is stored as a decimal number. */
   private static final String SEQUENCE = "SEQ";
 
   /**
-   * @param offset empty if it is no position in this journal, or belongs to a view
+   * The stored offset of one projection instance, which is identified by the name and the key of
+   * its {@code ProjectionId}.
+   *
+   * @param offset the offset to translate. It is empty if the stored offset is not a position in
+   *     this journal, or if the projection maintains a view (tables in the event store, which are
+   *     not copied)
    */
   record Position(String name, String key, Optional<Long> offset) {}
 
-  /** Those of the table, and those of each {@code RaftProjection}. */
+  /**
+   * Returns the positions that are stored in the offset table, and the positions that each {@code
+   * RaftProjection} has stored in the event store. If {@code names} is not empty, only the named
+   * projections are included.
+   */
   List<Position> read(RaftStorage source) {
     var positions = new ArrayList<Position>();
     table.ifPresent(
@@ -51,7 +65,8 @@ public record ProjectionOffsets(
         }
         var readsJournal =
             projection.instance(stored.key()).filter(it -> !it.sources().isEmpty()).isPresent();
-        // The rows of a view are not copied, so its former table continues at its former offset.
+        // Do not translate the offset of a view. The view's rows are not copied, so the projection
+        // that fills the application's former SQL table must continue at its own former offset.
         var offset =
             stored
                 .value()
@@ -75,13 +90,17 @@ public record ProjectionOffsets(
     return new Position(row.getString(1), row.getString(2), offset.map(Long::valueOf));
   }
 
-  /** Writes the table in one transaction, and returns a line for each offset. */
+  /**
+   * Translates the offsets, and writes them to the offset table in one transaction if a table was
+   * given. Returns the lines that report each offset to the operator.
+   */
   List<String> translate(List<Position> positions, OffsetRenumbering numbers) {
     var lines = new ArrayList<String>();
     var continued = new LinkedHashMap<List<String>, Long>();
     for (var position : positions) {
       var id = List.of(position.name, position.key);
-      // An instance that became a RaftProjection has left an older offset in the table.
+      // If an instance has two offsets, use the later offset. An instance that was converted to a
+      // RaftProjection has left an older offset in the table.
       position.offset.ifPresentOrElse(
           offset ->
               continued.merge(

@@ -1,7 +1,9 @@
 /**
- * Copies from and to the tables of pekko-persistence-jdbc. {@code JdbcSource} lets PostgreSQL
- * compute the fingerprints, so a run fetches only the changed ids. {@code JdbcRowSource} reads the
- * other databases and schemas as a whole. {@code CopyToJdbc} is the way back to PostgreSQL. This
- * package uses the pipeline in its parent, and no other source.
+ * Copies data from and to the tables of pekko-persistence-jdbc. There are two sources for an
+ * import. {@code JdbcSource} lets PostgreSQL compute a fingerprint of each persistence id's rows,
+ * so that a run fetches only the ids that have changed. {@code JdbcRowSource} reads all rows in
+ * each run, and is used for the other databases and for the legacy schema. {@code CopyToJdbc}
+ * copies the event store back into PostgreSQL. This package depends on the import pipeline in its
+ * parent package, but not on the other sources.
  */
 package io.pekkoraft.tool.migration.jdbc;
