@@ -1,13 +1,14 @@
 package io.pekkoraft;
 
 /**
- * Marks commands, queries, events, published values, rows and states that Jackson serializes as
- * CBOR. This is the simplest way to serialize a record. To use another serializer for a type, bind
- * it in {@code pekko.actor.serialization-bindings} instead of implementing this interface.
+ * Marks commands, queries, events, published values, view rows and states that Jackson serializes
+ * as CBOR. Implementing this interface is the simplest way to make a record serializable. To use
+ * another serializer for a type, bind that serializer in {@code pekko.actor.serialization-bindings}
+ * instead.
  *
- * <p>Only the outermost class needs the marker. Its fields may hold records, sealed interfaces,
- * enums, {@code Optional}, collections, maps with simple keys, and PCollections, all without
- * annotations. Sets and maps keep their order. The settings of Pekko's {@code jackson-cbor} apply,
- * including its modules and migrations.
+ * <p>Only the outermost class needs to implement this interface. Its fields may hold records,
+ * sealed interfaces, enums, {@code Optional}, collections, maps with simple keys, and PCollections,
+ * all without annotations. Sets and maps keep their order. The settings of Pekko's {@code
+ * jackson-cbor} serializer apply, including its modules and migrations.
  */
 public interface CborSerializable {}

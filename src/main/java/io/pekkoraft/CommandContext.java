@@ -7,9 +7,10 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * What the log says about a command: its position, its time, and the version of the state machine
- * that is in effect. All of it is the same on every peer, so a command handler may use it.
- * Immutable.
+ * The information that the Raft log provides about a command: its index and term, its timestamp,
+ * and the version of the state machine that is in effect. A {@link CommandHandler} receives the
+ * context together with the command. The values are the same on every peer (member of the Raft
+ * group), so a handler can use them and remain deterministic. This class is immutable.
  */
 public final class CommandContext {
   private final LogIndex index;
@@ -28,65 +29,75 @@ public final class CommandContext {
   }
 
   /**
-   * Creates a context, for a test that calls a command handler directly. It has the timestamp
-   * {@link Instant#EPOCH} and the version 1, and its group was never restored.
+   * Creates a context for a test that calls a command handler directly. The timestamp is {@link
+   * Instant#EPOCH}, the version is 1, and {@link #restoredAt()} is {@link LogIndex#ZERO}.
    */
   public static CommandContext of(LogIndex index, Term term) {
     return new CommandContext(index, term, Instant.EPOCH, 1, LogIndex.ZERO);
   }
 
   /**
-   * The index of the command's entry. It grows with each command, but not always by 1, so it can
-   * serve as a version number or a fencing token.
+   * Returns the index of the command's log entry. The index increases with each command, although
+   * not always by 1, so it can serve as a version number or a fencing token.
    */
   public LogIndex index() {
     return index;
   }
 
-  /** The term of the leader that has appended the entry. */
+  /** Returns the term of the leader that appended the command's log entry. */
   public Term term() {
     return term;
   }
 
   /**
-   * The time of the leader's wall clock when it appended the entry, in whole milliseconds. It jumps
-   * when that clock does, or when a peer with another clock comes to lead. So use it as a date, and
-   * use a {@linkplain Effect.Builder#thenStartTimer timer} to wait.
+   * Returns the time on the leader's wall clock when the leader appended the command's log entry,
+   * in whole milliseconds. The timestamp jumps if that clock jumps, or if a peer with a different
+   * clock becomes the leader. Use the timestamp as a date, and use a {@linkplain
+   * Effect.Builder#thenStartTimer timer} to wait for a period of time.
    */
   public Instant timestamp() {
     return timestamp;
   }
 
-  /** The {@linkplain StateMachine#version() version} whose rules apply to this command. */
+  /**
+   * Returns the {@linkplain StateMachine#version() version} of the state machine whose rules apply
+   * to this command.
+   */
   public int version() {
     return version;
   }
 
   /**
-   * The index at which the group began anew after its latest restore from a backup, or recovery
-   * from a lost quorum; {@link LogIndex#ZERO} if there was none. A machine group also begins in
-   * this way, because it may replace a group of its name, and so does a plain group after a
-   * deletion. The former group may have gone on after the state that was restored. So a grant with
-   * a lower index, such as a lock, may have ended there.
+   * Returns the log index at which the group started after its latest restore from a backup or
+   * recovery from a lost quorum, or {@link LogIndex#ZERO} if neither has happened.
    *
-   * <p>The planned promotion of a standby does not change this index, because the new group has
-   * every command of the former one. A forced promotion counts as a restore.
+   * <p>The former group may have applied further commands after the state that was restored. A
+   * right that was granted at a lower index, such as a lock, may therefore have expired or been
+   * released in the former group, although the restored state still shows it.
+   *
+   * <p>The index is also set for a new group that may replace a former group of the same name. This
+   * applies to every group that {@code ClusterRaft} runs, and to a group that the application
+   * spawns itself if the former group was deleted or if {@link StateMachine#issuesFencingTokens()}
+   * returns true.
+   *
+   * <p>The planned promotion of a standby cluster does not change this index, because the new group
+   * has every command of the former group. A forced promotion counts as a restore.
    */
   public LogIndex restoredAt() {
     return restoredAt;
   }
 
-  /** A copy with this {@link #timestamp()}. */
+  /** Returns a copy of this context with the given {@link #timestamp()}. */
   public CommandContext withTimestamp(Instant timestamp) {
     return new CommandContext(index, term, timestamp, version, restoredAt);
   }
 
-  /** A copy with this {@link #version()}. */
+  /** Returns a copy of this context with the given {@link #version()}. */
   public CommandContext withVersion(int version) {
     return new CommandContext(index, term, timestamp, version, restoredAt);
   }
 
-  /** A copy with this {@link #restoredAt()}. */
+  /** Returns a copy of this context with the given {@link #restoredAt()} index. */
   public CommandContext withRestoredAt(LogIndex restoredAt) {
     return new CommandContext(index, term, timestamp, version, restoredAt);
   }

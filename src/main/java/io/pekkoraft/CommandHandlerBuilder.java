@@ -21,22 +21,27 @@ public final class CommandHandlerBuilder<State> {
   CommandHandlerBuilder() {}
 
   /**
-   * A handler that also needs the position of the command in the log.
+   * A handler for one type of command that also receives the {@link CommandContext}, such as the
+   * log index and the timestamp of the command.
    *
    * @param <C> the type of the command
-   * @param <Result> the type of its result
+   * @param <Result> the type of the command's result
    */
   @FunctionalInterface
   public interface WithContext<State, C, Result> {
-    /** Like {@link CommandHandler#handle}, for one type of command. */
+    /**
+     * Handles one committed command of type {@code C}. The rules of {@link CommandHandler#handle}
+     * apply.
+     */
     Effect<Result, State> handle(CommandContext context, State state, C command);
   }
 
   /**
-   * Handles commands of this type and its subtypes. A handler for the exact class of a command
-   * takes precedence. Otherwise, the matching handler that was added first is used.
+   * Adds a handler for commands of the given type and its subtypes. If several handlers match a
+   * command, the handler for the exact class of the command takes precedence. Otherwise, the
+   * matching handler that was added first is used.
    *
-   * @throws IllegalArgumentException if the type has a handler already
+   * @throws IllegalArgumentException if the type already has a handler
    */
   public <Result, C extends Command<Result>> CommandHandlerBuilder<State> onCommand(
       Class<C> type, BiFunction<State, C, Effect<Result, State>> handler) {
@@ -44,10 +49,10 @@ public final class CommandHandlerBuilder<State> {
   }
 
   /**
-   * Handles commands of this type and its subtypes with a handler that also needs the position of
-   * the command in the log.
+   * Adds a handler for commands of the given type and its subtypes. The handler also receives the
+   * {@link CommandContext}, such as the log index and the timestamp of the command.
    *
-   * @throws IllegalArgumentException if the type has a handler already
+   * @throws IllegalArgumentException if the type already has a handler
    */
   public <Result, C extends Command<Result>> CommandHandlerBuilder<State> onCommand(
       Class<C> type, WithContext<State, C, Result> handler) {
@@ -60,7 +65,8 @@ public final class CommandHandlerBuilder<State> {
    * Builds the command handler from the handlers added so far.
    *
    * @return a handler that throws an {@link IllegalArgumentException} if no added handler supports
-   *     the type of a command. The caller then gets {@link RaftException.CommandFailed}
+   *     the type of a command. The sender of that command then receives {@link
+   *     RaftException.CommandFailed}
    */
   public CommandHandler<State> build() {
     var handlersCopy = handlers.copy();

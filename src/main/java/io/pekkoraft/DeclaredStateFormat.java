@@ -15,14 +15,19 @@ import java.util.OptionalLong;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * The default snapshot format for a state that cannot implement a marker interface, as in {@code
- * StateMachine<Map<String, Phase>>}. It writes the state with the type that the machine declares.
- * If the application has bound a serializer to the state's class, that serializer is used instead.
+ * The default snapshot format for a state whose class cannot implement {@link CborSerializable},
+ * such as the map in {@code StateMachine<Map<String, Phase>>}. Such a class usually has no
+ * serializer binding, and its runtime class does not reveal the types of its elements. This format
+ * therefore serializes the state as CBOR according to the type argument that the state machine
+ * declares. If the application has bound a serializer to the state's class, that serializer is used
+ * instead.
  */
 final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
   /**
-   * What {@link SnapshotFormat#serialized} would write for the manifest "*", which no class has.
-   * The snapshot does not name the machine's class, so that class can be renamed.
+   * The bytes at the start of a snapshot that was written with the declared type. They have the
+   * same layout as the header of {@link SnapshotFormat#serialized} (serializer id and manifest),
+   * with the manifest "*", which cannot be the name of a class. The snapshot does not name the
+   * state machine's class, so that class can be renamed.
    */
   private static final byte[] HEADER =
       ByteBuffer.allocate(Integer.BYTES + Short.BYTES + 1)
@@ -44,8 +49,10 @@ final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
   }
 
   /**
-   * The default format of a machine. A state class of the application needs a binding, because
-   * Pekko applies migrations only to classes that have one.
+   * Returns the default snapshot format for {@code machine}. That is this format if the declared
+   * state type is a built-in type such as a collection, and {@link SnapshotFormat#serialized}
+   * otherwise. A state class of the application needs a serializer binding, because Pekko applies
+   * migrations only to classes with a binding.
    */
   static <S> SnapshotFormat<S> of(Serialization serialization, StateMachine<S> machine) {
     var type =
@@ -66,7 +73,7 @@ final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // The declared type is that of the state.
+  @SuppressWarnings("unchecked") // The serializer reads the declared type, which is State.
   public State read(InputStream in) throws IOException {
     var header = in.readNBytes(HEADER.length);
     return Arrays.equals(header, HEADER)

@@ -13,8 +13,9 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outcome of a command: its result, and what it changes. An effect can replace the state, start
- * and cancel timers, and publish values. Either all of that takes place, or none of it. Immutable.
+ * The outcome of a command, as returned by a {@link CommandHandler}: the result for the caller, and
+ * the changes that the command makes. An effect can replace the state, start and cancel timers, and
+ * publish values to subscribers. The changes are applied atomically. This class is immutable.
  *
  * <pre>{@code
  * Effect().persist(seats.reserve(seat))
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *     .thenReply(true);
  * }</pre>
  *
- * <p>An effect only describes these changes, so a test can call a handler and inspect them.
+ * <p>An effect only describes the changes and does not perform them, so a test can call a handler
+ * and inspect the returned effect.
  *
  * @param <Result> the type of the command's result
  * @param <State> the type of the replicated state
@@ -39,23 +41,29 @@ public final class Effect<Result, State> {
             result, "result must not be null; reply with Done.done() if the command has no result");
   }
 
-  /** The new state; empty if the command does not change the state. */
+  /** Returns the new state, or empty if the command does not change the state. */
   public Optional<State> newState() {
     return Optional.ofNullable(changes.state);
   }
 
-  /** The result that the caller receives; not null. */
+  /** Returns the result that the sender of the command receives. The result is never null. */
   public Result result() {
     return result;
   }
 
-  /** The starts and cancellations of timers, in the order in which they take place. */
+  /**
+   * Returns the timers that the command starts or cancels, in the order in which these changes are
+   * applied.
+   */
   @ApiMayChange
   public List<TimerChange> timers() {
     return Link.toList(changes.timers);
   }
 
-  /** The values that the command publishes, in their order. */
+  /**
+   * Returns the values that the command publishes, in the order in which they were added to the
+   * effect.
+   */
   public List<Object> published() {
     return Link.toList(changes.published);
   }
@@ -71,27 +79,39 @@ public final class Effect<Result, State> {
         published());
   }
 
-  /** Creates effects; see {@link StateMachine#Effect()}. */
+  /** Creates effects. A command handler obtains the factory from {@link StateMachine#Effect()}. */
   public static final class Factory<State> {
     Factory() {}
 
-    /** Replies with {@code result}, which must not be null, and changes nothing. */
+    /**
+     * Returns an effect that replies with {@code result}, which must not be null, and changes
+     * nothing.
+     */
     public <Result> Effect<Result, State> reply(Result result) {
       return none().thenReply(result);
     }
 
-    /** Begins an effect that replaces the state. {@link Builder#thenReply} completes it. */
+    /**
+     * Returns a builder for an effect that replaces the current state with {@code state}. Call
+     * {@link Builder#thenReply} to complete the effect.
+     */
     public Builder<State> persist(State state) {
       return new Builder<>(requireNonNull(state, "state must not be null"), null, null);
     }
 
-    /** Begins an effect that keeps the state. {@link Builder#thenReply} completes it. */
+    /**
+     * Returns a builder for an effect that leaves the state unchanged. Call {@link
+     * Builder#thenReply} to complete the effect.
+     */
     public Builder<State> none() {
       return new Builder<>(null, null, null);
     }
   }
 
-  /** An effect that has no result yet. Immutable: each method returns a new builder. */
+  /**
+   * Collects the changes of an effect until {@link #thenReply} adds the result. A builder is
+   * immutable, so each method that adds a change returns a new builder.
+   */
   public static final class Builder<State> {
     private final @Nullable State state;
     private final @Nullable Link<TimerChange> timers;
@@ -107,11 +127,13 @@ public final class Effect<Result, State> {
     }
 
     /**
-     * Starts a timer that applies {@code command} once, when {@code delay} has elapsed. It replaces
-     * a pending timer of the same name. The timer is replicated, so it survives elections and
-     * restarts. It may be late, and is never early. No caller receives the command's result.
+     * Starts a timer that applies {@code command} once, when {@code delay} has elapsed. The timer
+     * replaces any pending timer of the same name. Timers are replicated, so they survive elections
+     * and restarts. The timer may fire late, but never early. No caller receives the result of the
+     * timer's command.
      *
-     * @throws IllegalArgumentException see {@link TimerChange.Start}
+     * @throws IllegalArgumentException if the name or the delay is outside the limits of {@link
+     *     TimerChange.Start}
      */
     public Builder<State> thenStartTimer(String name, Duration delay, Command<?> command) {
       var start = new TimerChange.Start(name, delay, command);
@@ -121,44 +143,55 @@ public final class Effect<Result, State> {
     /**
      * Starts a timer that applies {@code command} once, when the leader's wall clock has reached
      * {@code time}. The {@linkplain CommandContext#timestamp() timestamp} of that command is never
-     * before {@code time}. If the instant is in the past, or passes while the group is down, the
-     * timer fires as soon as possible. It replaces a pending timer of the same name.
+     * before {@code time}. If {@code time} is in the past, or passes while the Raft group is down,
+     * the timer fires as soon as possible. The timer replaces any pending timer of the same name.
      *
      * <p>Use this method for calendar dates, such as the end of an auction. A leader whose clock is
      * ahead fires the timer early, so use {@link #thenStartTimer} for leases and timeouts.
      *
-     * @throws IllegalArgumentException see {@link TimerChange.StartAt}
+     * @throws IllegalArgumentException if the name is outside the limits of {@link
+     *     TimerChange.StartAt}
      */
     public Builder<State> thenStartTimerAt(String name, Instant time, Command<?> command) {
       var start = new TimerChange.StartAt(name, time, command);
       return new Builder<>(state, new Link<>(timers, start), published);
     }
 
-    /** Cancels the timer of this name, if it is pending. Its command is then never applied. */
+    /**
+     * Cancels the timer with the given name, if it is pending. The command of a canceled timer is
+     * never applied.
+     */
     public Builder<State> thenCancelTimer(String name) {
       return new Builder<>(state, new Link<>(timers, new TimerChange.Cancel(name)), published);
     }
 
     /**
-     * Publishes a value to the subscribers of the group: see {@code RaftGroup.subscribe}. If the
-     * value can't be serialized, or if all values of the command exceed 512 KiB, the command still
-     * takes effect. Its values are then lost: the subscribers fail, and the log and the status name
-     * the cause. Each value counts as its serialized size plus 64 bytes.
+     * Publishes a value to the subscribers of the Raft group (see {@code RaftGroup.subscribe}).
      *
-     * @param value an immutable value that Pekko Serialization supports; not null
+     * <p>If the value cannot be serialized, or if the values of one command together exceed 512
+     * KiB, the command still takes effect, but its published values are lost. The subscriptions
+     * then fail, and the peer reports the cause in its log output and its status. Each value counts
+     * as its serialized size plus 64 bytes.
+     *
+     * @param value an immutable value that Pekko Serialization supports; must not be null
      */
     public Builder<State> thenPublish(Object value) {
       requireNonNull(value, "value must not be null");
       return new Builder<>(state, timers, new Link<>(published, value));
     }
 
-    /** Completes the effect: replies with {@code result}, which must not be null. */
+    /**
+     * Returns the complete effect, which replies with {@code result}. The result must not be null.
+     */
     public <Result> Effect<Result, State> thenReply(Result result) {
       return new Effect<>(this, result);
     }
   }
 
-  /** A list that grows at its end without a copy. The empty list is null. */
+  /**
+   * An immutable linked list, to which a builder can append an element without copying the earlier
+   * elements. Null represents the empty list.
+   */
   private record Link<T>(@Nullable Link<T> earlier, T last) {
     static <T> List<T> toList(@Nullable Link<T> end) {
       if (end == null) {

@@ -3,9 +3,9 @@ package io.pekkoraft;
 import java.util.Objects;
 
 /**
- * A result together with the log index of the state that it comes from. A client that passes the
- * highest index it has seen to {@link ReadConsistency#atLeast} never reads a state from before that
- * index, whichever peer answers.
+ * The result of a request, together with the log index of the state that produced the result. A
+ * client that passes the highest index it has seen to {@link ReadConsistency#atLeast} never reads
+ * an older state, whichever member of the Raft group answers.
  *
  * @param index the index of the last log entry that the state includes
  */

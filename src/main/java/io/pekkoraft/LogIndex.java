@@ -1,10 +1,10 @@
 package io.pekkoraft;
 
 /**
- * The index of an entry in the log.
+ * The index of an entry in the Raft log.
  *
- * @param value 1 for the first entry (Figure 2 of the Raft paper); 0 stands for "before the first
- *     entry". Never negative
+ * @param value the index as a number, which is never negative. The first entry has index 1 (Figure
+ *     2 of the Raft paper), and 0 stands for "before the first entry"
  */
 public record LogIndex(long value) implements Comparable<LogIndex> {
   /** The index before the first entry, and the last index of an empty log. */
@@ -18,7 +18,7 @@ public record LogIndex(long value) implements Comparable<LogIndex> {
   }
 
   /**
-   * The index with this value.
+   * Returns the index with the given value.
    *
    * @throws IllegalArgumentException if {@code value} is negative
    */
@@ -32,7 +32,7 @@ public record LogIndex(long value) implements Comparable<LogIndex> {
   }
 
   /**
-   * The index that is {@code entries} later, or earlier for a negative number.
+   * Returns this index plus {@code entries}, which may be negative.
    *
    * @throws IllegalArgumentException if the result would be negative
    */

@@ -8,11 +8,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The name of a peer. It is unique in its group and permanent, because the peer's journal is stored
- * under it.
+ * The name of a peer, which is one member of a Raft group. The name is unique within the group. It
+ * cannot be changed, because the peer's journal is stored under this name.
  *
- * @param value 1 to 64 ASCII letters, digits, dots, dashes or underscores; neither "." nor "..",
- *     because it is also the name of a directory
+ * @param value the name, which consists of 1 to 64 ASCII letters, digits, dots, dashes or
+ *     underscores. It must not be "." or "..", because it is also used as the name of a directory
  */
 public record PeerId(String value) implements Comparable<PeerId> {
   private static final NameRule RULE = new NameRule("A peer id", 64);
@@ -23,18 +23,19 @@ public record PeerId(String value) implements Comparable<PeerId> {
   }
 
   /**
-   * The id with this name.
+   * Returns the peer id with the given name.
    *
-   * @throws IllegalArgumentException if the name breaks the rule for {@link #value}
+   * @throws IllegalArgumentException if the name is not valid as a {@link #value}
    */
   public static PeerId of(String value) {
     return new PeerId(value);
   }
 
   /**
-   * Several peer ids, sorted by name: {@code PeerId.setOf("p1", "p2", "p3")}.
+   * Returns an immutable set of peer ids, sorted by name, as in {@code PeerId.setOf("p1", "p2",
+   * "p3")}.
    *
-   * @throws IllegalArgumentException if a name breaks the rule for {@link #value}
+   * @throws IllegalArgumentException if a name is not valid as a {@link #value}
    */
   public static SortedSet<PeerId> setOf(String... values) {
     var ids = new TreeSet<PeerId>();

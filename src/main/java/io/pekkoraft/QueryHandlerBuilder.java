@@ -16,10 +16,11 @@ public final class QueryHandlerBuilder<State> {
   QueryHandlerBuilder() {}
 
   /**
-   * Answers queries of this type and its subtypes. A handler for the exact class of a query takes
-   * precedence. Otherwise, the matching handler that was added first is used.
+   * Adds a handler for queries of the given type and its subtypes. If several handlers match a
+   * query, the handler for the exact class of the query takes precedence. Otherwise, the matching
+   * handler that was added first is used.
    *
-   * @throws IllegalArgumentException if the type has a handler already
+   * @throws IllegalArgumentException if the type already has a handler
    */
   public <Result, Q extends Query<Result>> QueryHandlerBuilder<State> onQuery(
       Class<Q> type, BiFunction<State, Q, Result> handler) {
@@ -31,7 +32,8 @@ public final class QueryHandlerBuilder<State> {
    * Builds the query handler from the handlers added so far.
    *
    * @return a handler that throws an {@link IllegalArgumentException} if no added handler supports
-   *     the type of a query. The caller then gets {@link RaftException.CommandFailed}
+   *     the type of a query. The sender of that query then receives {@link
+   *     RaftException.CommandFailed}
    */
   public QueryHandler<State> build() {
     var handlersCopy = handlers.copy();

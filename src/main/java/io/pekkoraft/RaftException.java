@@ -4,41 +4,47 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reason why a request failed. The type tells whether the request took effect:
+ * The failure of a request to a Raft group. The subclass indicates whether the request took effect,
+ * and therefore whether it is safe to retry:
  *
  * <ul>
- *   <li>{@link NotLeader}, {@link Overloaded}, {@link CommandRefused} and {@link ChangeRefused}: it
- *       had no effect.
- *   <li>{@link OutcomeUnknown}: it may or may not have taken effect.
- *   <li>{@link CommandFailed}: it failed and did not change the state.
- *   <li>{@link ResultLost}: it was executed, but the result is not available.
+ *   <li>{@link NotLeader}, {@link Overloaded}, {@link CommandRefused} and {@link ChangeRefused}:
+ *       the request had no effect.
+ *   <li>{@link OutcomeUnknown}: the request may or may not have taken effect.
+ *   <li>{@link CommandFailed}: the request failed and did not change the state.
+ *   <li>{@link ResultLost}: the request was executed, but its result is not available.
  *   <li>{@link SessionExpired}: this attempt had no effect, but an earlier attempt to send the same
  *       command may have taken effect.
- *   <li>{@link SubscriptionFailed}: a stream of notifications can't go on.
+ *   <li>{@link SubscriptionFailed}: a stream of notifications cannot continue.
  * </ul>
  *
- * <p>New versions may add types and reasons: code that distinguishes them needs a default branch.
+ * <p>New versions may add subclasses and reasons, so code that distinguishes them needs a default
+ * branch.
  */
 public abstract sealed class RaftException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private RaftException(String message, @Nullable Throwable cause) {
-    // These exceptions are sent as replies. Filling in a stack trace would cost more than the
-    // request itself.
+    // Do not fill in the stack trace, because these exceptions are sent as replies, and a stack
+    // trace would cost more than the request itself.
     super(message, cause, false, false);
   }
 
   /**
-   * No leader served the request. The request had no effect; send it again to {@link #leader()}, or
-   * try again shortly if no leader is known.
+   * Indicates that no leader served the request. The request had no effect. Send it again to {@link
+   * #leader()}, or retry shortly if no leader is known.
    */
   public static final class NotLeader extends RaftException {
     private static final long serialVersionUID = 1L;
 
-    // Null after Java deserialization. The field is transient because Optional is not Serializable.
+    // This field is transient because Optional is not Serializable, so it is null after Java
+    // deserialization.
     private final transient @Nullable Optional<PeerId> leader;
 
-    /** Creates the error with a message that names {@code leader}, which is empty if unknown. */
+    /**
+     * Creates the exception with a message that names {@code leader}. Pass an empty value if the
+     * leader is unknown.
+     */
     public NotLeader(Optional<PeerId> leader) {
       this(
           leader
@@ -47,41 +53,47 @@ public abstract sealed class RaftException extends RuntimeException {
           leader);
     }
 
-    /** Creates the error with another message. */
+    /**
+     * Creates the exception with the given message. Pass an empty {@code leader} if the leader is
+     * unknown.
+     */
     public NotLeader(String message, Optional<PeerId> leader) {
       super(message, null);
       this.leader = leader;
     }
 
-    /** The peer to which to send the request next; empty if it is unknown. */
+    /**
+     * Returns the peer to which the request should be sent next, or empty if no leader is known.
+     */
     public Optional<PeerId> leader() {
       return leader == null ? Optional.empty() : leader;
     }
   }
 
   /**
-   * An operation on the group itself, such as a membership change, was refused. It had no effect.
+   * Indicates that an operation on the group itself, such as a membership change, was rejected. The
+   * operation had no effect.
    */
   public static final class ChangeRefused extends RaftException {
     private static final long serialVersionUID = 1L;
     private final Reason reason;
 
-    /** Why the operation was refused. */
+    /** The reason why an operation on the group was rejected. */
     public enum Reason {
       /**
        * The group has no such peer, the peer cannot be reached from this actor system, or it cannot
        * be the target of this operation.
        */
       NO_SUCH_PEER,
-      /** Another operation is in progress. Try again when it has ended. */
+      /** Another operation is in progress. Retry when that operation has finished. */
       IN_PROGRESS,
       /** The operation took too long and was aborted. */
       TIMED_OUT,
       /** The operation was attempted and failed, as the message describes. */
       FAILED,
       /**
-       * A peer does not answer, or can't serve the request yet, for example a leader that was
-       * elected recently. Try again shortly.
+       * A peer does not respond or cannot serve the request yet, for example because it has only
+       * just been elected leader. Retry shortly.
        */
       NOT_READY,
       /**
@@ -93,180 +105,205 @@ public abstract sealed class RaftException extends RuntimeException {
       MALFORMED,
       /** The request adds a peer as a voter or a learner, but the peer already has that status. */
       ALREADY_MEMBER,
-      /** Too few voters answer the leader, so the group could not commit the change. */
+      /**
+       * Too few voters respond to the leader, so the group would not be able to commit the change.
+       */
       NO_QUORUM,
       /** The change would leave no voters. */
       NO_VOTER_LEFT,
-      /** More than {@code Configuration.MAX_PEERS} peers would receive the log. */
+      /** The change would make more than {@code Configuration.MAX_PEERS} peers receive the log. */
       TOO_MANY_PEERS
     }
 
-    /** Creates the error. The message says what the operator can do. */
+    /** Creates the exception. The message should explain what the operator can do. */
     public ChangeRefused(Reason reason, String message) {
       super(message, null);
       this.reason = reason;
     }
 
-    /** Tells whether to try again: {@code IN_PROGRESS} and {@code NOT_READY} pass by themselves. */
+    /**
+     * Returns the reason why the operation was rejected. {@code IN_PROGRESS} and {@code NOT_READY}
+     * are temporary conditions, so a later retry may succeed.
+     */
     public Reason reason() {
       return reason;
     }
   }
 
   /**
-   * The request can't be served now, as the message describes. It had no effect. Try again later,
-   * unless the message names a cause that you must correct first, such as snapshots that fail, or a
-   * cluster that is closed for writes.
+   * Indicates that the request cannot be served at present, for the reason given in the message.
+   * The request had no effect. Retry later, unless the message names a cause that you must correct
+   * first, such as failing snapshots or a cluster that has been closed for writes.
    */
   public static final class Overloaded extends RaftException {
     private static final long serialVersionUID = 1L;
 
-    /** Creates the error. The message says why the request can't be served. */
+    /** Creates the exception. The message should explain why the request cannot be served. */
     public Overloaded(String message) {
       super(message, null);
     }
   }
 
-  /** The command or read was refused for the given {@link #reason()}. It had no effect. */
+  /**
+   * Indicates that a command or read was rejected for the given {@link #reason()}. The request had
+   * no effect.
+   */
   public static final class CommandRefused extends RaftException {
     private static final long serialVersionUID = 1L;
     private final Reason reason;
 
-    /** Why the command or read was refused. */
+    /** The reason why a command or read was rejected. */
     public enum Reason {
       /**
-       * The command, or the events or state that result from it, are too large for {@code
-       * pekko-raft.proposals.max-command-size} or for a message between nodes.
+       * The command, or the events or state that result from it, exceed {@code
+       * pekko-raft.proposals.max-command-size} or the maximum size of a message between nodes.
        */
       TOO_LARGE,
       /**
        * The command, or an event or state that results from it, cannot be serialized or
-       * deserialized. Or the group's log is full, because its state cannot be serialized.
+       * deserialized. This reason is also used if the group's log is full because its state cannot
+       * be serialized into a snapshot.
        */
       NOT_SERIALIZABLE,
       /**
-       * Stored data of an entity is missing, as the message says. Other entities are not affected.
+       * Some stored data of an entity in the event store is missing, as the message describes.
+       * Other entities are not affected.
        */
       RECOVERY_FAILED,
       /** A disk of the event store is nearly full. Reads and deletions are still served. */
       DISK_FULL,
       /**
-       * The cluster has evicted this node. The event store refuses it until its process restarts.
+       * The cluster has evicted this node, that is, it has decided that the node must leave the
+       * Pekko Cluster. The event store rejects the node's requests until its process restarts.
        */
       EVICTED,
       /** The read requires an index that the group has not reached. */
       NO_SUCH_INDEX
     }
 
-    /** Creates the error without a cause. */
+    /** Creates the exception without a cause. */
     public CommandRefused(Reason reason, String message) {
       this(reason, message, null);
     }
 
-    /** Creates the error. The cause is, for example, the serializer's exception. */
+    /** Creates the exception with a cause, such as the exception that the serializer threw. */
     public CommandRefused(Reason reason, String message, @Nullable Throwable cause) {
       super(message, cause);
       this.reason = reason;
     }
 
-    /** Tells what to correct before the request is sent again. */
+    /**
+     * Returns the reason for the rejection, which indicates what must be corrected before the
+     * request is sent again.
+     */
     public Reason reason() {
       return reason;
     }
   }
 
   /**
-   * It is unknown whether the request has taken effect. If it has not, it may still take effect
-   * later.
+   * Indicates that the request may or may not have taken effect. If the request has not taken
+   * effect yet, it may still do so later.
    */
   public static final class OutcomeUnknown extends RaftException {
     private static final long serialVersionUID = 1L;
 
-    /** Creates the error. The message says why no reply has arrived. */
+    /** Creates the exception. The message should explain why no reply has arrived. */
     public OutcomeUnknown(String message) {
       super(message, null);
     }
   }
 
-  /** The application's code failed, or all peers skipped the command. The state has not changed. */
+  /**
+   * Indicates that the application's code, such as a command or query handler, failed, or that an
+   * operator made all peers skip the command. The state has not changed.
+   */
   public static final class CommandFailed extends RaftException {
     private static final long serialVersionUID = 1L;
 
-    /** Creates the error. The cause is the exception of the application's code. */
+    /** Creates the exception. The cause is the exception that the application's code threw. */
     public CommandFailed(String message, Throwable cause) {
       super(message, cause);
     }
   }
 
   /**
-   * The session has expired, was closed, or was never opened (thesis §6.3). This attempt had no
-   * effect. An earlier attempt to send the same command may have taken effect.
+   * Indicates that the client session, which the group uses to detect duplicate commands, has
+   * expired, was closed, or was never opened (thesis §6.3). This attempt had no effect, but an
+   * earlier attempt to send the same command may have taken effect.
    */
   public static final class SessionExpired extends RaftException {
     private static final long serialVersionUID = 1L;
 
-    /** Creates the error. The message says what the client can do. */
+    /** Creates the exception. The message should explain what the client can do. */
     public SessionExpired(String message) {
       super(message, null);
     }
   }
 
   /**
-   * The request was executed, but its result cannot be returned. If it was a command, do not send
-   * it again: it would be executed twice.
+   * Indicates that the request was executed, but its result cannot be returned. If the request was
+   * a command, do not send it again, because it would be executed twice.
    */
   public static final class ResultLost extends RaftException {
     private static final long serialVersionUID = 1L;
 
-    /** Creates the error. The message says why the result is missing. */
+    /** Creates the exception. The message should explain why the result is missing. */
     public ResultLost(String message) {
       super(message, null);
     }
   }
 
   /**
-   * A subscription can't go on without missing values. The notifications that it has delivered so
-   * far have no gap.
+   * Indicates that a subscription to published values has failed, because it cannot continue
+   * without missing values. The notifications that were delivered before the failure have no gap.
    */
   public static final class SubscriptionFailed extends RaftException {
     private static final long serialVersionUID = 1L;
     private final Reason reason;
 
     /**
-     * Why the subscription has failed. After any reason, a subscriber can read the state with
-     * {@code readWithIndex}, and subscribe after that index.
+     * The reason why a subscription has failed. Whatever the reason, the subscriber can read the
+     * current state with {@code readWithIndex} and subscribe again after the returned index.
      */
     public enum Reason {
       /**
-       * The peers lack the subscriber's next values: it was too slow or too late, or the values
-       * could not be serialized.
+       * The peers do not have the values that the subscriber needs next. Either the values were
+       * discarded because the subscriber was too slow or subscribed too late, or they could not be
+       * serialized.
        */
       VALUES_DISCARDED,
-      /** The group was restored from a backup, or was deleted and created again. */
+      /**
+       * The group was restored from a backup, or was deleted and created again, so the subscriber's
+       * index refers to a different log.
+       */
       OTHER_GROUP,
       /** The group has not reached the index after which the subscription should begin. */
       NO_SUCH_INDEX,
       /**
-       * No peer has served the subscription for 30 s. It may be resumed after the index of its last
-       * notification.
+       * No peer has served the subscription for 30 seconds. The subscriber can resume after the
+       * index of the last notification that it received.
        */
       UNAVAILABLE,
       /**
-       * The subscription was refused at its start, because the actor system or the peer already has
-       * 4096.
+       * The subscription was rejected when it started, because the actor system or the peer has
+       * reached its limit of 4096 subscriptions.
        */
       TOO_MANY_SUBSCRIBERS,
-      /** The subscriber's node can't deserialize a published value. */
+      /** The subscriber's node cannot deserialize a published value. */
       NOT_DESERIALIZABLE
     }
 
-    /** Creates the error. The message says how the subscriber can go on. */
+    /** Creates the exception. The message should explain how the subscriber can continue. */
     public SubscriptionFailed(Reason reason, String message) {
       super(message, null);
       this.reason = reason;
     }
 
-    /** Tells whether the subscription can be resumed, or the state has to be read anew. */
+    /**
+     * Returns the reason for the failure, which indicates whether the subscription can be resumed
+     * or the subscriber must first read the state again.
+     */
     public Reason reason() {
       return reason;
     }

@@ -5,41 +5,45 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * The consistency of a read: which recent writes it may miss. Every read sees a state that the
- * group has committed: all writes up to some log index, and no others.
+ * The consistency level of a read, which determines which recent writes the read may miss and which
+ * peers (members of the Raft group) can answer it. At every level, a read sees a state that the
+ * group has committed: the state includes all writes up to some log index, and no later writes.
  */
 public sealed interface ReadConsistency {
   /**
-   * Sees every write that was acknowledged before the read was sent. The leader confirms its
-   * leadership with a quorum (ReadIndex, thesis §6.4).
+   * A read that sees every write that was acknowledged before the read was sent. The leader answers
+   * after it has confirmed its leadership with a quorum (ReadIndex, thesis §6.4).
    */
   record Linearizable() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged before the read was sent, without asking a quorum while
-   * the leader holds a lease (thesis §6.4.1). This guarantee requires that no clock drifts more
-   * than {@code pekko-raft.reads.max-clock-drift}. Unless {@code pekko-raft.reads.lease} is on, the
-   * read is the same as {@link Linearizable}.
+   * A read that sees every write that was acknowledged before the read was sent. While the leader
+   * holds a lease, it answers without contacting a quorum (thesis §6.4.1). The guarantee requires
+   * that no clock drifts by more than {@code pekko-raft.reads.max-clock-drift}. If {@code
+   * pekko-raft.reads.lease} is off, the read behaves like {@link Linearizable}.
    */
   record Lease() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged before the read was sent. Any peer can answer: a
-   * follower asks its leader for the commit index, and answers when it has applied the log through
-   * that index.
+   * A read that sees every write that was acknowledged before the read was sent, and that any peer
+   * can answer. A follower asks its leader for the commit index, and answers when it has applied
+   * the log through that index.
    */
   record Follower() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged more than {@code maxStaleness} ago. Any peer can answer;
-   * if its state may be older than {@code maxStaleness}, the peer first asks its leader for the
-   * commit index. Otherwise it needs neither a leader nor a quorum. A peer that has restarted does
-   * not know the age of its state until it has heard from a leader.
+   * A read that sees every write that was acknowledged more than {@code maxStaleness} ago, and that
+   * any peer can answer. If the peer's state may be older than {@code maxStaleness}, the peer first
+   * asks its leader for the commit index. Otherwise the peer answers without a leader or a quorum.
+   * After a restart, a peer cannot determine the age of its state until it has heard from a leader.
    *
-   * @param maxStaleness from 0 to 36500 days
+   * @param maxStaleness the maximum age of the state that is read, from 0 to 36500 days
    */
   record Stale(Duration maxStaleness) implements ReadConsistency {
-    /** 100 years, so that the duration in nanoseconds fits into a {@code long} (292 years). */
+    /**
+     * The upper limit for {@code maxStaleness}. It is 100 years, so that the duration in
+     * nanoseconds fits into a {@code long}, which can hold 292 years.
+     */
     private static final Duration MAX_STALENESS = Duration.ofDays(36_500);
 
     public Stale {
@@ -62,8 +66,9 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least all writes up to {@code index}. A peer that has applied the index answers also
-   * without a leader. A client usually takes the index from an earlier {@link IndexedResult}.
+   * A read that sees at least all writes up to {@code index}. A peer that has applied that index
+   * can answer even if there is no leader. A client usually obtains the index from an earlier
+   * {@link IndexedResult}.
    */
   record AtLeast(LogIndex index) implements ReadConsistency {
     public AtLeast {
@@ -72,44 +77,55 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least everything that the same {@code RaftClient} has written or read before
-   * (read-your-writes and monotonic reads). Any peer can answer. Only a {@code RaftClient} supports
-   * this consistency. A peer or a {@code RaftGroup} treats it as {@link #follower()}.
+   * A read that sees at least everything that the same {@code RaftClient} has written or read
+   * before (read-your-writes and monotonic reads). Any peer can answer. Only a {@code RaftClient}
+   * supports this level; a peer or a {@code RaftGroup} treats it as {@link #follower()}.
    */
   record Session() implements ReadConsistency {}
 
-  /** Misses no acknowledged write, and is answered by the leader: see {@link Linearizable}. */
+  /**
+   * Returns the level at which the leader answers and the read misses no acknowledged write. See
+   * {@link Linearizable}.
+   */
   static ReadConsistency linearizable() {
     return new Linearizable();
   }
 
   /**
-   * Like {@link #linearizable()}, but trusts the clocks to save a round trip: see {@link Lease}.
+   * Returns a level with the guarantee of {@link #linearizable()} that relies on the clocks to save
+   * a round trip. See {@link Lease}.
    */
   static ReadConsistency lease() {
     return new Lease();
   }
 
-  /** Like {@link #linearizable()}, but any peer answers: see {@link Follower}. */
+  /**
+   * Returns a level with the guarantee of {@link #linearizable()} at which any peer can answer. See
+   * {@link Follower}.
+   */
   static ReadConsistency follower() {
     return new Follower();
   }
 
   /**
-   * May miss the writes of the last {@code maxStaleness}: see {@link Stale}.
+   * Returns a level at which a read may miss the writes that were acknowledged within the last
+   * {@code maxStaleness}. See {@link Stale}.
    *
-   * @throws IllegalArgumentException unless {@code maxStaleness} is from 0 to 36500 days
+   * @throws IllegalArgumentException if {@code maxStaleness} is negative or longer than 36500 days
    */
   static ReadConsistency stale(Duration maxStaleness) {
     return new Stale(maxStaleness);
   }
 
-  /** Misses nothing that the same client has written or read: see {@link Session}. */
+  /**
+   * Returns the level at which a read sees everything that the same client has written or read
+   * before. See {@link Session}.
+   */
   static ReadConsistency session() {
     return new Session();
   }
 
-  /** Misses no write up to {@code index}: see {@link AtLeast}. */
+  /** Returns a level at which a read sees all writes up to {@code index}. See {@link AtLeast}. */
   static ReadConsistency atLeast(LogIndex index) {
     return new AtLeast(index);
   }

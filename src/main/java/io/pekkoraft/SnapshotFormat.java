@@ -14,8 +14,10 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * Writes the state of a state machine to a snapshot and reads it again (§7). It uses streams, so
- * that a large state need not be in memory twice.
+ * Writes the state of a {@link StateMachine} to a snapshot and reads it back (§7). Each peer
+ * (member of the Raft group) takes snapshots so that it can discard old log entries. To replace the
+ * default format, override {@link StateMachine#snapshotFormat}. The methods use streams, so that a
+ * large state does not have to be in memory twice.
  */
 public interface SnapshotFormat<State> {
   /** Writes {@code state}. The output must not depend on the peer that writes it. */
@@ -30,12 +32,13 @@ public interface SnapshotFormat<State> {
 
   /**
    * Checks that {@link #read} can read a snapshot that {@link #write} has written. A peer verifies
-   * each snapshot of its own state before it discards the entries that the snapshot includes. To
-   * find a fault early, a peer also writes and verifies a state of up to 8 MiB in memory: when it
-   * starts, after its first command, and then at growing intervals.
+   * each snapshot of its own state before it discards the log entries that the snapshot covers. To
+   * detect a faulty format early, a peer also writes and verifies its state in memory, provided
+   * that the state is no larger than 8 MiB. The peer does so when it starts, after its first
+   * command, and then at growing intervals.
    *
-   * <p>The default implementation reads a whole state and discards it, which needs as much memory
-   * as a restart. Override this method if a state does not fit into memory twice, or if reading a
+   * <p>The default implementation reads the whole state and discards it, which needs as much memory
+   * as a restart. Override this method if the state does not fit into memory twice, or if reading a
    * state has side effects, such as creating a file. An implementation can then read the stream
    * piece by piece and compare a checksum.
    *
@@ -49,47 +52,54 @@ public interface SnapshotFormat<State> {
 
   /**
    * Captures the state for a snapshot. The result is passed to {@link #write} later, on another
-   * thread, while the peer applies further commands. The peer is blocked only during this call. The
-   * default returns the immutable {@code state} itself. For a state that is stored off-heap, return
-   * a view of its current content that later commands do not change. If the result is another
-   * object than {@code state}, the peer assumes that commands change the state in place.
+   * thread, while the peer applies further commands. The peer is blocked only during this call.
+   *
+   * <p>The default implementation returns {@code state} itself, which is correct for an immutable
+   * state. For a state that is stored off-heap, return a view of its current content that later
+   * commands do not change. If the result is a different object from {@code state}, the peer
+   * assumes that commands change the state in place.
    */
   default State freeze(State state) {
     return state;
   }
 
   /**
-   * Releases the resources of {@code frozen}, a result of {@link #freeze}. Called when the frozen
-   * state is no longer needed, whether it was written or not. The default does nothing.
+   * Releases the resources of {@code frozen}, which {@link #freeze} has returned. The peer calls
+   * this method when it no longer needs the frozen state, whether or not the state was written. The
+   * default implementation does nothing.
    */
   default void release(State frozen) {}
 
   /**
-   * A digest of the state, by which peers detect that their states have diverged. Equal states must
-   * have the same digest on every peer and in every JVM, whether they come from a snapshot or from
-   * commands. Called on another thread, with the object that {@link #freeze} has returned.
+   * Returns a digest of the state. The peers compare their digests to detect that their states have
+   * diverged. Equal states must have the same digest on every peer and in every JVM, whether they
+   * were read from a snapshot or produced by commands. The peer calls this method on a background
+   * thread, with the object that {@link #freeze} has returned.
    *
-   * <p>An implementation whose output depends only on the content of the state can return {@link
-   * #digestOfBytes}. Do not use that method if {@link #write} iterates over a {@code HashMap} or a
-   * {@code Set.of}, because the iteration order can differ between peers.
+   * <p>If the output of {@link #write} depends only on the content of the state, an implementation
+   * can return {@link #digestOfBytes}. Do not use that method if {@link #write} iterates over a
+   * {@code HashMap} or a {@code Set.of}, because the iteration order can differ between peers.
    *
    * @param maxSize the maximum number of bytes of the state to read
-   * @return the digest; empty if the state is larger than {@code maxSize}, or if the format does
-   *     not support digests (the default). A state without a digest is not compared
+   * @return the digest, or empty if the state is larger than {@code maxSize} or the format does not
+   *     support digests (the default). A state without a digest is not compared
    */
   default OptionalLong digest(State frozen, long maxSize) throws IOException {
     return OptionalLong.empty();
   }
 
-  /** A {@link #digest} of the output of {@link #write}. */
+  /**
+   * Computes a digest of the bytes that {@link #write} produces, for use in an implementation of
+   * {@link #digest}.
+   */
   default OptionalLong digestOfBytes(State frozen, long maxSize) throws IOException {
     return StateDigest.ofBytes(out -> write(frozen, out), maxSize);
   }
 
   /**
-   * A format that writes the state as one object, with the serializer that Pekko's configuration
-   * names for it. If that serializer uses Jackson, {@link #verify} also refuses a snapshot that
-   * reads back as a different state.
+   * Returns a format that writes the state as one object, using the serializer that Pekko's
+   * configuration binds to the state's class. If that serializer uses Jackson, {@link #verify} also
+   * rejects a snapshot that is read back as a different state.
    */
   static <State> SnapshotFormat<State> serialized(Serialization serialization) {
     return new SnapshotFormat<>() {

@@ -3,9 +3,11 @@ package io.pekkoraft;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * The replicated state machine of a group: a state, how each {@link Command} changes it, and how
- * each {@link Query} is answered from it. Applications extend this class. It resembles Pekko's
- * {@code EventSourcedBehavior}, but the log contains commands instead of events.
+ * A replicated state machine. An application extends this class to define a state, how each {@link
+ * Command} changes the state, and how each {@link Query} is answered from it. The state machine
+ * runs in a <em>group</em> (one Raft cluster), and each <em>peer</em> (member of the group) has its
+ * own copy of the state. The class resembles Pekko's {@code EventSourcedBehavior}, but the log
+ * contains commands instead of events.
  *
  * <pre>{@code
  * class Counter extends StateMachine<Long> {
@@ -25,34 +27,34 @@ import org.apache.pekko.serialization.Serialization;
  * }</pre>
  *
  * <p>Every peer applies the same commands in the same order and must arrive at the same state. The
- * command handler must therefore be <em>deterministic</em>: no clock, no randomness, no I/O, no
- * iteration over unordered collections. The state must be <em>immutable</em>: a handler returns a
- * new state instead of changing the current one. A state that is stored off-heap needs an
- * implementation of {@link SnapshotFormat#freeze}, and a handler that fails must leave such a state
- * unchanged.
+ * command handler must therefore be <em>deterministic</em>: it must not read a clock, use
+ * randomness, perform I/O or iterate over unordered collections. The state must be
+ * <em>immutable</em>: a handler returns a new state instead of changing the current state. A state
+ * that is stored off-heap and changed in place needs an implementation of {@link
+ * SnapshotFormat#freeze}, and a handler that fails must leave such a state unchanged.
  *
  * <p>If the handler throws an exception or an {@code AssertionError}, the caller receives a {@link
- * RaftException.CommandFailed} and the state does not change. An I/O error (also as the cause of
+ * RaftException.CommandFailed} and the state does not change. An I/O error (even as the cause of
  * another exception) or any other error, such as an {@code OutOfMemoryError}, does not count as the
  * command's result, because other peers may be able to apply the command. The peer then retries the
- * command, and applies no further entries until an attempt succeeds, or until all peers skip the
- * command with {@code RaftAdmin.skipEntry}. If the state is changed in place, an I/O error restarts
- * the peer, which rebuilds the state from its snapshot and its log.
+ * command. It applies no further entries until an attempt succeeds, or until an operator makes all
+ * peers skip the command with {@code RaftAdmin.skipEntry}. If the state is changed in place, an I/O
+ * error restarts the peer, which rebuilds the state from its snapshot and its log.
  *
  * @param <State> the type of the replicated state
  */
 public abstract class StateMachine<State> {
-  /** The state before the first command. */
+  /** Returns the initial state, before any command has been applied. */
   public abstract State emptyState();
 
-  /** The handler of the commands. Called once. */
+  /** Returns the handler that applies commands to the state. The library calls this method once. */
   public abstract CommandHandler<State> commandHandler();
 
   /**
-   * The handler of the queries. Called once. By default, every query fails with {@link
-   * RaftException.CommandFailed}.
+   * Returns the handler that answers queries. The library calls this method once. With the default
+   * handler, every query fails with {@link RaftException.CommandFailed}.
    *
-   * <p>The handler must not modify the state: a query runs on one peer only, so a modification
+   * <p>The handler must not modify the state. A query runs on one peer only, so a modification
    * would make the states of the peers diverge.
    */
   public QueryHandler<State> queryHandler() {
@@ -60,59 +62,65 @@ public abstract class StateMachine<State> {
   }
 
   /**
-   * The version of this machine's rules, from 1. Raise it when a release changes what a command
-   * does, and let the handler follow the old rules while {@link CommandContext#version()} is lower.
-   * The result must be a constant.
+   * Returns the version of this state machine's rules, starting at 1. Raise the version when a
+   * release of the application changes what a command does. The handler must then follow the old
+   * rules while {@link CommandContext#version()} is lower than the new version, so that peers with
+   * the old and the new release compute the same state. The result must be a constant.
    */
   public int version() {
     return 1;
   }
 
   /**
-   * The oldest version whose rules the command handler still implements, from 1 to {@link
-   * #version()}. Raise it in the release that removes the code of an old version. The result must
-   * be a constant.
+   * Returns the oldest version whose rules the command handler still implements, from 1 to {@link
+   * #version()}. Raise this value in the release that removes the code for an old version. The
+   * result must be a constant.
    *
    * <p>A peer never applies a command of an older version, because the new rules could change a
-   * result that a client has already received. Such a peer stops applying, reports the reason, and
-   * continues when it has received a newer snapshot from its leader.
+   * result that a client has already received. A peer that encounters such a command stops applying
+   * entries, reports the reason, and continues when it has received a newer snapshot from its
+   * leader.
    */
   public int oldestVersion() {
     return 1;
   }
 
   /**
-   * Whether other systems use the indexes or terms of this machine's group as fencing tokens. A
-   * plain group that is founded on empty disks normally begins at 1, so it would repeat the tokens
-   * of a former group whose disks were lost. If this method returns true, the group begins at a
-   * term and an index that come from the wall clock, such as 630720000000000. A group on the
-   * cluster always does. The result has no effect on an existing group or in the simulator, and
-   * must be a constant.
+   * Returns true if other systems use the log indexes or terms of this state machine's group as
+   * fencing tokens. The default is false, and the result must be a constant.
+   *
+   * <p>When a group that the application spawns itself is bootstrapped on empty disks, its terms
+   * and indexes normally start at 1. The group would then repeat the tokens of a former group whose
+   * disks were lost. If this method returns true, the group instead starts at a term and an index
+   * that are derived from the wall clock, such as 630720000000000. A group that {@code ClusterRaft}
+   * runs always starts in this way. The result has no effect on an existing group or in the
+   * simulator.
    */
   public boolean issuesFencingTokens() {
     return false;
   }
 
-  /** Creates the effects that a command handler returns. */
+  /** Returns the factory for the effects that a command handler returns. */
   protected final Effect.Factory<State> Effect() {
     return new Effect.Factory<>();
   }
 
-  /** A new builder for the result of {@link #commandHandler()}. */
+  /** Returns a new builder for use in {@link #commandHandler()}. */
   protected final CommandHandlerBuilder<State> newCommandHandlerBuilder() {
     return new CommandHandlerBuilder<>();
   }
 
-  /** A new builder for the result of {@link #queryHandler()}. */
+  /** Returns a new builder for use in {@link #queryHandler()}. */
   protected final QueryHandlerBuilder<State> newQueryHandlerBuilder() {
     return new QueryHandlerBuilder<>();
   }
 
   /**
-   * How a state is written to a snapshot and read again (§7). By default Pekko Serialization is
-   * used, so a state class of the application must implement {@link CborSerializable} or have
-   * another serializer binding. A state that is a collection, a map or an enum needs neither, if
-   * the machine declares its exact type, as in {@code StateMachine<Map<String, Long>>}.
+   * Returns the format that writes the state to a snapshot and reads it back (§7). The default
+   * format uses Pekko Serialization, so a state class of the application must implement {@link
+   * CborSerializable} or have another serializer binding. A state that is a collection, a map or an
+   * enum needs neither the marker interface nor a binding if the state machine declares its exact
+   * type, as in {@code StateMachine<Map<String, Long>>}.
    */
   public SnapshotFormat<State> snapshotFormat(Serialization serialization) {
     return DeclaredStateFormat.of(serialization, this);

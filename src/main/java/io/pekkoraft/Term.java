@@ -1,9 +1,11 @@
 package io.pekkoraft;
 
 /**
- * Raft's logical clock: each term begins with an election and has at most one leader (§5.1).
+ * A Raft term, which serves as the logical clock of a Raft group. Each term begins with an election
+ * and has at most one leader (§5.1).
  *
- * @param value 0 before the first election, then 1, 2, 3, ...
+ * @param value the number of the term, which is 0 before the first election and increases with each
+ *     election
  */
 public record Term(long value) implements Comparable<Term> {
   /** The term before the first election. */
@@ -16,7 +18,7 @@ public record Term(long value) implements Comparable<Term> {
   }
 
   /**
-   * The term with this number.
+   * Returns the term with the given number.
    *
    * @throws IllegalArgumentException if {@code value} is negative
    */
@@ -24,7 +26,7 @@ public record Term(long value) implements Comparable<Term> {
     return new Term(value);
   }
 
-  /** The term in which a peer of this term would become a candidate. */
+  /** Returns the following term, which a peer in this term enters when it becomes a candidate. */
   public Term next() {
     return new Term(Math.addExact(value, 1));
   }

@@ -8,19 +8,23 @@ import java.time.Instant;
 import java.util.Locale;
 import org.apache.pekko.annotation.ApiMayChange;
 
-/** The start or the cancellation of a timer, as {@link Effect#timers()} shows it to a test. */
+/**
+ * Describes a timer that a command starts or cancels. A timer is a named command that the Raft
+ * group applies once, at a later time. A command handler creates these changes with {@link
+ * Effect.Builder}, and a test can inspect them with {@link Effect#timers()}.
+ */
 @ApiMayChange
 public sealed interface TimerChange {
   /** The name of the timer, which is unique among the pending timers of a group. */
   String name();
 
   /**
-   * Starts a timer, in place of a pending timer of the same name.
+   * Starts a timer that fires after a delay. The timer replaces any pending timer of the same name.
    *
-   * @param name from 1 to 1024 characters
-   * @param delay at most 36500 days. It is rounded up to whole milliseconds. With a delay of zero
-   *     or less, the timer fires at once
-   * @param command the command that the timer applies. Pekko Serialization must support it
+   * @param name the name of the timer, from 1 to 1024 characters long
+   * @param delay the time until the timer fires, at most 36500 days. The delay is rounded up to
+   *     whole milliseconds. If it is zero or negative, the timer fires immediately
+   * @param command the command that the timer applies. Pekko Serialization must support the command
    */
   @ApiMayChange
   record Start(String name, Duration delay, Command<?> command) implements TimerChange {
@@ -33,7 +37,9 @@ public sealed interface TimerChange {
       requireNonNull(command, "command must not be null");
       requireValidName(name);
       if (delay.isNegative() && LegacyRules.areInEffect() || delay.compareTo(MAX_DELAY) > 0) {
-        // A handler may have stored the message of release 0.3.0 in its state.
+        // When replaying a command that release 0.3.0 accepted, use the exact message of that
+        // release, because a handler may have caught the exception and stored the message in its
+        // state.
         var range = LegacyRules.areInEffect() ? "from 0 to" : "at most";
         throw new IllegalArgumentException(
             String.format(
@@ -47,12 +53,13 @@ public sealed interface TimerChange {
   }
 
   /**
-   * Starts a timer that follows the leader's wall clock, in place of a pending timer of the same
-   * name.
+   * Starts a timer that fires when the leader's wall clock reaches the given time. The timer
+   * replaces any pending timer of the same name.
    *
-   * @param name from 1 to 1024 characters
-   * @param time any instant, also one in the past. It is rounded up to whole milliseconds
-   * @param command the command that the timer applies. Pekko Serialization must support it
+   * @param name the name of the timer, from 1 to 1024 characters long
+   * @param time the time at which the timer fires, which may be in the past. The time is rounded up
+   *     to whole milliseconds
+   * @param command the command that the timer applies. Pekko Serialization must support the command
    */
   @ApiMayChange
   record StartAt(String name, Instant time, Command<?> command) implements TimerChange {

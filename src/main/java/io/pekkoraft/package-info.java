@@ -1,9 +1,11 @@
 /**
- * For the author of a state machine: {@code StateMachine}, its commands, queries and effects, and
- * the errors of a request.
+ * The API for writing a replicated state machine: {@code StateMachine}, its commands, queries and
+ * effects, and the exceptions with which a request can fail.
  *
- * <p>{@code io.pekkoraft.javadsl} spawns a group that runs the state machine. An application of
- * Pekko Persistence needs neither package, and begins at {@code io.pekkoraft.store.javadsl}.
+ * <p>A state machine runs in a <em>group</em>, which is one Raft cluster. The members of a group
+ * are called <em>peers</em>. Use {@code io.pekkoraft.javadsl} to spawn a group. An application that
+ * only uses Pekko Persistence needs neither of these two packages; its entry point is {@code
+ * io.pekkoraft.store.javadsl}.
  */
 @NullMarked
 package io.pekkoraft;

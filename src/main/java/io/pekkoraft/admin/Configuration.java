@@ -20,18 +20,23 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * The members of a group: its voters and learners (§6). A configuration is joint while the group
- * changes from one set of voters to another; a majority of each set must then agree.
+ * The members (peers) of a Raft group: its voters and learners (§6). While the group changes from
+ * one set of voters to another, the configuration is <em>joint</em>, and every decision needs a
+ * majority of each set.
  *
- * @param voters the peers that vote; in a joint configuration, the new voters
- * @param outgoing the old voters, which also vote while the configuration is joint; empty otherwise
- * @param learners the peers that receive the log and do not vote (thesis §4.2.1). An outgoing voter
- *     may be among them: it votes until the joint configuration is left, and is a learner
- *     afterwards
- * @param incarnations the incarnation that the group has recorded for each peer; a peer whose
- *     incarnation is not known yet is missing. A recorded incarnation does not change while the
- *     peer belongs to the group; votes and acknowledgements from another incarnation of the peer do
- *     not count
+ * <p>The configuration also records the {@link Incarnation} of each peer, which identifies the
+ * peer's journal. This lets the group recognize a peer that has returned with an empty disk.
+ *
+ * @param voters the peers that vote. In a joint configuration, these are the new voters
+ * @param outgoing the old voters, which also vote while the configuration is joint. The set is
+ *     empty if the configuration is not joint
+ * @param learners the peers that receive the log and do not vote (thesis §4.2.1). The set may
+ *     contain an outgoing voter, which votes until the group leaves the joint configuration and is
+ *     a learner afterwards
+ * @param incarnations the incarnation that the group has recorded for each peer. The map has no
+ *     entry for a peer whose incarnation is not known yet. A recorded incarnation does not change
+ *     while the peer belongs to the group, and votes and acknowledgments from another incarnation
+ *     of the peer do not count
  */
 @ApiMayChange
 public record Configuration(
@@ -87,9 +92,10 @@ public record Configuration(
   }
 
   /**
-   * A configuration that is not joint, with these peers as voters and no learners.
+   * Returns a configuration that is not joint, with the given peers as voters and no learners.
    *
-   * @throws IllegalArgumentException if there is no peer, or more than {@link #MAX_PEERS}
+   * @throws IllegalArgumentException if {@code peers} is empty or contains more than {@link
+   *     #MAX_PEERS} peers
    */
   public static Configuration of(Collection<PeerId> peers) {
     Objects.requireNonNull(peers, "peers must not be null");
@@ -101,14 +107,16 @@ public record Configuration(
   }
 
   /**
-   * The joint configuration whose old voters are {@code outgoing} and whose new voters are those of
-   * this configuration (§6).
+   * Returns the joint configuration whose old voters are {@code outgoing} and whose new voters are
+   * the voters of this configuration (§6).
    */
   public Configuration withOutgoing(SortedSet<PeerId> outgoing) {
     return new Configuration(voters, outgoing, learners, incarnations);
   }
 
-  /** The same configuration with these learners. */
+  /**
+   * Returns a copy of this configuration in which the learners are replaced by {@code learners}.
+   */
   public Configuration withLearners(SortedSet<PeerId> learners) {
     return new Configuration(voters, outgoing, learners, incarnations);
   }
@@ -138,7 +146,10 @@ public record Configuration(
     return isVoter(peer) || learners.contains(peer);
   }
 
-  /** Whether {@code peer} votes, possibly only until the joint configuration is left. */
+  /**
+   * Returns true if {@code peer} votes. This includes an outgoing voter, which votes only until the
+   * group leaves the joint configuration.
+   */
   public boolean isVoter(PeerId peer) {
     return voters.contains(peer) || outgoing.contains(peer);
   }
@@ -150,7 +161,10 @@ public record Configuration(
     return learners.contains(peer) && !outgoing.contains(peer);
   }
 
-  /** Whether the voters are changing, so that the old and the new ones must both agree. */
+  /**
+   * Returns true if the set of voters is changing, so that a decision needs a majority of both the
+   * old and the new voters.
+   */
   public boolean isJoint() {
     return !outgoing.isEmpty();
   }
@@ -171,8 +185,8 @@ public record Configuration(
   }
 
   /**
-   * Whether {@code incarnation} is the recorded incarnation of {@code peer}, or no incarnation of
-   * that peer is known yet.
+   * Returns true if {@code incarnation} is the recorded incarnation of {@code peer}, or if no
+   * incarnation has been recorded for that peer yet.
    */
   @InternalApi
   public boolean allows(PeerId peer, Incarnation incarnation) {
@@ -180,8 +194,9 @@ public record Configuration(
   }
 
   /**
-   * This configuration with the incarnations in {@code additional} added. Incarnations that are
-   * already recorded are kept, and those of peers outside the configuration are ignored.
+   * Returns a copy of this configuration that also records the incarnations in {@code additional}.
+   * Incarnations that are already recorded are kept, and entries for peers outside the
+   * configuration are ignored.
    */
   @InternalApi
   public Configuration withIncarnations(Map<PeerId, Incarnation> additional) {
@@ -221,12 +236,12 @@ public record Configuration(
   // Changes.
 
   /**
-   * The configuration that a leader appends to the log to start {@code change}. It is a joint
-   * configuration if the voters change. If only learners change, it is already the final
-   * configuration, because the quorums stay the same.
+   * Returns the configuration that a leader appends to the log to start {@code change}. If the
+   * voters change, the result is a joint configuration. If only learners change, the result is
+   * already the final configuration, because the quorums stay the same.
    *
-   * @throws ChangeRefused if the change is not possible. The version of {@code change} is not
-   *     checked here
+   * @throws ChangeRefused if the change is not possible. This method does not check the base
+   *     version of {@code change}
    * @throws IllegalStateException if this configuration is {@link #NONE}
    */
   @InternalApi
@@ -284,7 +299,8 @@ public record Configuration(
   }
 
   /**
-   * The configuration that follows this joint one and completes the change (§6).
+   * Returns the configuration that follows this joint configuration and completes the membership
+   * change (§6).
    *
    * @throws IllegalStateException if this configuration is not joint
    */
@@ -301,9 +317,9 @@ public record Configuration(
   }
 
   /**
-   * Whether this configuration may directly follow {@code previous} in a log. The rule ensures that
-   * each quorum of one configuration overlaps with each quorum of the other (§6), and that recorded
-   * incarnations do not change.
+   * Returns true if this configuration may directly follow {@code previous} in a log. The rule
+   * ensures that every quorum of this configuration overlaps with every quorum of {@code previous}
+   * (§6), and that recorded incarnations do not change.
    */
   @InternalApi
   public boolean mayFollow(Configuration previous) {
@@ -335,8 +351,8 @@ public record Configuration(
   }
 
   /**
-   * Counts majorities: more than half of a set of peers. Any two majorities of the same set have a
-   * peer in common (§5.2).
+   * Computes majorities, that is, subsets that contain more than half of a set of peers. Any two
+   * majorities of the same set have a peer in common (§5.2).
    */
   static final class Majority {
     private Majority() {}

@@ -9,12 +9,13 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * Explains why a peer makes no progress or only slow progress, as far as the peer itself can tell.
- * New versions may add components.
+ * Explains why a peer (a member of a Raft group) makes no progress or only slow progress, as far as
+ * the peer itself can determine. For example, the explanation may report that the peer's disk is
+ * stalled or that the peer has no leader. New versions may add record components.
  *
- * @param status empty if the peer did not answer
- * @param problems the most severe first, and causes before their effects. A leader also reports
- *     problems of its followers
+ * @param status the status of the peer, or empty if the peer did not respond
+ * @param problems the problems that were found, with the most severe first, and causes before their
+ *     effects. A leader also reports the problems of its followers
  */
 @ApiMayChange
 public record Explanation(
@@ -29,20 +30,24 @@ public record Explanation(
             .toList();
   }
 
-  /** The role of the peer; empty if it did not answer. */
+  /** Returns the role of the peer, or empty if the peer did not respond. */
   public Optional<RaftStatus.Role> role() {
     return status.map(RaftStatus::role);
   }
 
   /**
-   * Whether the peer works correctly: no problem is an {@linkplain Problem.Severity#ERROR error}.
-   * The group may continue to commit even if this is false, as it does with diverged states.
+   * Returns true if the peer works correctly, which means that none of the problems is an
+   * {@linkplain Problem.Severity#ERROR error}. The group may continue to commit entries even if the
+   * result is false, for example when the states of the peers have diverged.
    */
   public boolean isProgressing() {
     return problems.stream().noneMatch(problem -> problem.severity() == Problem.Severity.ERROR);
   }
 
-  /** The peer's name and role, its problems and the advice, as one line of text. */
+  /**
+   * Returns the peer's name and role, its problems, and the advice for the operator, as one line of
+   * text.
+   */
   public String description() {
     var name = role().map(known -> peer + " (" + known + ")").orElse(peer.value());
     if (problems.isEmpty()) {

@@ -3,14 +3,15 @@ package io.pekkoraft.admin;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Identifies the period in which a peer uses one journal, from the journal's first event on. The
- * value is a random number that is drawn when the journal is created. A peer that returns with an
- * empty disk has another incarnation, so the group can tell that the peer has lost its vote and the
- * entries that it had acknowledged.
+ * Identifies one life of a peer (a member of a Raft group): the period in which the peer uses one
+ * journal, starting with the first event in that journal. The value is a random number that is
+ * chosen when the journal is created. A peer that returns with an empty disk has a different
+ * incarnation, so the group can detect that the peer has lost its vote and the log entries that it
+ * had acknowledged.
  */
 @ApiMayChange
 public record Incarnation(long value) {
-  /** The incarnation with any value. */
+  /** Returns the incarnation with the given value. Any value is allowed. */
   public static Incarnation of(long value) {
     return new Incarnation(value);
   }

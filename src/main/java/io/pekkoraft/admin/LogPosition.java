@@ -5,8 +5,8 @@ import io.pekkoraft.Term;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * An entry's index together with its term. If two logs contain the same position, they are
- * identical up to that position (Log Matching Property, §5.3).
+ * The index of a Raft log entry together with the entry's term. If two logs contain the same
+ * position, they are identical up to that position (Log Matching Property, §5.3).
  */
 @ApiMayChange
 public record LogPosition(Term term, LogIndex index) {
@@ -14,9 +14,9 @@ public record LogPosition(Term term, LogIndex index) {
   public static final LogPosition ORIGIN = new LogPosition(Term.ZERO, LogIndex.ZERO);
 
   /**
-   * Whether a log that ends here is at least as up-to-date as one that ends at {@code other}. The
-   * log whose last term is later is more up-to-date. If the terms are equal, the longer log is more
-   * up-to-date (§5.4.1).
+   * Returns true if a log whose last entry is at this position is at least as up to date as a log
+   * whose last entry is at {@code other}. The log with the later last term is more up to date. If
+   * the terms are equal, the longer log is more up to date (§5.4.1).
    */
   public boolean isAtLeastAsUpToDateAs(LogPosition other) {
     return term.equals(other.term) ? index.isAtLeast(other.index) : term.isNewerThan(other.term);

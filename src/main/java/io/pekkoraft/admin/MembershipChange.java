@@ -11,15 +11,16 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * A change of the voters and learners of a group. It takes effect as a whole or not at all. {@link
+ * A change to the voters and learners of a Raft group, which takes effect atomically. {@link
  * VersionedConfiguration#change} creates an empty change, and each method returns a copy that also
- * adds or removes the given peer: {@code members.change().add("p4").addLearner("p5").remove("p1")}.
+ * adds or removes the given peer, as in {@code
+ * members.change().add("p4").addLearner("p5").remove("p1")}.
  *
  * @param addedVoters new voters, or learners that become voters
  * @param removed voters or learners that leave the group
  * @param addedLearners new learners, or voters that become learners
  * @param baseVersion the version of the configuration that the change is based on. The leader
- *     refuses the change if its own configuration has another version
+ *     rejects the change if its own configuration has a different version
  */
 @ApiMayChange
 public record MembershipChange(

@@ -12,9 +12,10 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * One thing that is wrong, or that explains a delay. The console, an {@link Explanation} and the
- * health checks all list problems. New versions may add kinds and components, so create a problem
- * with {@link #notReady} or {@link #notStarted}.
+ * A fault in a cluster, a node or a peer (a member of a Raft group), or a normal condition that
+ * explains a delay. The web console, an {@link Explanation} and the health checks all report their
+ * findings as lists of problems. New versions may add kinds and record components, so create a
+ * problem with {@link #notReady} or {@link #notStarted} instead of the constructor.
  *
  * <pre>{@code
  * status.problems().stream()
@@ -22,13 +23,14 @@ import org.apache.pekko.annotation.InternalApi;
  *     .forEach(problem -> log.warn(problem.description()));
  * }</pre>
  *
- * @param nodes the names of the nodes that it concerns, as far as they are known
- * @param groups the names of the groups that it concerns
- * @param peer the peer that has the problem in each of these groups; empty for a problem of a node
+ * @param nodes the names of the affected nodes, as far as they are known
+ * @param groups the names of the affected Raft groups
+ * @param peer the peer that has the problem in each of the groups, or empty for a problem of a node
  *     or of the cluster
- * @param text what is wrong. With a peer, it continues a sentence that begins with the peer's name;
- *     otherwise it is complete. The wording may change: programs use the {@code kind}
- * @param advice what an operator can do, as sentences
+ * @param text a description of what is wrong. If {@code peer} is present, the text continues a
+ *     sentence that begins with the peer's name; otherwise it is a complete sentence. The wording
+ *     may change, so programs should use {@code kind} instead
+ * @param advice what an operator can do about the problem, as complete sentences
  */
 @ApiMayChange
 public record Problem(
@@ -46,38 +48,50 @@ public record Problem(
     groups = List.copyOf(groups);
   }
 
-  /** How much a problem matters. */
+  /** The severity of a problem. */
   public enum Severity {
     /** A peer makes no progress or is unreliable, or a node or the cluster is impaired. */
     ERROR,
-    /** Requests are served, but a risk grows. */
+    /** Requests are still served, but the risk of a failure is growing. */
     WARNING,
-    /** The state is normal, and explains a delay. */
+    /** The condition is normal, and is reported because it explains a delay. */
     NOTICE
   }
 
-  /** A health check. A problem that fails a check also fails the checks declared before it. */
+  /**
+   * The health checks of a node: readiness, startup and liveness. A problem that fails a check also
+   * fails the checks declared before it. For example, a problem that fails {@code STARTED} also
+   * fails {@code READY}.
+   */
   public enum Check {
+    /** The readiness check, which determines whether the node should receive requests. */
     READY,
-    /** Fails only for a problem that the node itself can solve. */
+    /** The startup check, which fails only for a problem that the node itself can solve. */
     STARTED,
-    /** Fails only for a problem that a restart can solve. */
+    /** The liveness check, which fails only for a problem that a restart can solve. */
     ALIVE
   }
 
-  /** What is wrong. Each kind has its severity, and the last health check that it fails. */
+  /**
+   * The type of a problem. Each kind has a fixed severity. If a kind is declared with a health
+   * check, it fails that check and all checks that precede it in {@link Check}. The other kinds
+   * fail no health check.
+   */
   public enum Kind {
-    // Of any peer.
+    // Problems that any peer can have.
 
-    /** The peer does not run, can't be reached, or has not answered in time. */
+    /** The peer is not running, cannot be reached, or has not responded in time. */
     NO_ANSWER(Severity.ERROR, Check.ALIVE),
-    /** The peer has stopped with an error. After repeated errors, this outlasts its restart. */
+    /**
+     * The peer has stopped with an error. After repeated errors, the problem is still reported for
+     * a while after the peer has restarted.
+     */
     PEER_FAILED(Severity.ERROR, Check.STARTED),
     /** The peer is reading its journal and its latest snapshot. */
     RECOVERING(Severity.ERROR, Check.STARTED),
     /** The peer could not form or join a group with the peers that it was started with. */
     GROUP_NOT_JOINED(Severity.ERROR, Check.READY),
-    /** The peer belongs to another group with the same name. */
+    /** The peer belongs to a different group that has the same name. */
     WRONG_GROUP(Severity.ERROR, Check.READY),
     /** The peer has lost its disk, or was started with another data directory. */
     INCARNATION_MISMATCH(Severity.ERROR, Check.READY),
@@ -85,66 +99,83 @@ public record Problem(
     DATA_LOST(Severity.ERROR, Check.READY),
     /** The peer was removed from the group, or has not been added yet. */
     NOT_A_MEMBER(Severity.ERROR, Check.READY),
-    /** A write takes longer than {@code pekko-raft.leadership.disk-timeout}. */
+    /** A disk write has been pending for longer than {@code pekko-raft.leadership.disk-timeout}. */
     DISK_STALLED(Severity.ERROR, Check.READY),
     NO_LEADER(Severity.ERROR, Check.STARTED),
     /** The peer is a candidate or pre-candidate, and has no quorum of votes yet. */
     ELECTION_UNDECIDED(Severity.ERROR),
-    /** The leader has discarded entries that the peer needs, and sends a snapshot instead (§7). */
+    /**
+     * The leader has discarded log entries that the peer needs, and is sending a snapshot instead
+     * (§7).
+     */
     RECEIVING_SNAPSHOT(Severity.ERROR),
     /** The peer has used up its share of {@code pekko-raft.memory-budget}. */
     MEMORY_FULL(Severity.ERROR),
-    /** The peer can't apply the entry after {@link RaftStatus#lastApplied}, and keeps trying. */
+    /**
+     * The peer cannot apply the entry that follows {@link RaftStatus#lastApplied}, and keeps
+     * retrying.
+     */
     APPLY_FAILING(Severity.ERROR),
     /**
-     * The peer's state can't be serialized, or is not read back as the same state. The peer serves
-     * until its log is full, but can't take snapshots. The text names the class and the property.
+     * The peer's state cannot be serialized, or is not read back as the same state. The peer cannot
+     * take snapshots, so it serves requests only until its log is full. The text of the problem
+     * names the affected class and property.
      */
     STATE_NOT_SERIALIZABLE(Severity.WARNING),
-    /** The peer has less free space than {@code pekko-raft.event-store.min-free-space}. */
+    /** The peer's disk has less free space than {@code pekko-raft.event-store.min-free-space}. */
     DISK_FULL(Severity.WARNING),
-    /** The peer has not caught up, and gets no entries while its disk is full. */
+    /** The peer has not caught up, and receives no log entries while its disk is full. */
     BEHIND_WITH_FULL_DISK(Severity.WARNING, Check.READY),
     /** The peer has not applied its log through {@link RaftStatus#catchUpTarget}. */
     CATCHING_UP(Severity.WARNING, Check.STARTED),
-    /** More than 10 000 committed entries are not applied. */
+    /** More than 10 000 committed entries are waiting to be applied. */
     APPLY_BACKLOG(Severity.WARNING),
-    /** The last snapshot has failed, so the log grows, or the leader's could not be installed. */
+    /**
+     * The peer's last attempt to take a snapshot has failed, so its log keeps growing, or the peer
+     * could not install a snapshot from its leader.
+     */
     SNAPSHOT_FAILED(Severity.WARNING),
-    /** In the last 10 minutes, a command published values that can't be sent to subscribers. */
+    /** In the last 10 minutes, a command published values that cannot be sent to subscribers. */
     NOTIFICATION_LOST(Severity.WARNING),
-    /** The peer receives messages of another group, and ignores them. */
+    /** The peer receives messages from a different group, and ignores them. */
     OTHER_GROUP_DETECTED(Severity.WARNING),
     /**
-     * An actor of {@code RaftGroup.spawnWhileLeader} has failed five times in a row on the peer's
-     * node, so the peer avoids leadership. The text names the actor.
+     * An actor that was started with {@code RaftGroup.spawnWhileLeader} has failed five times in a
+     * row on the peer's node, so the peer avoids being the leader. The text of the problem names
+     * the actor.
      */
     LEADER_ACTOR_FAILING(Severity.WARNING),
     PREPARING_TO_STOP(Severity.NOTICE),
 
-    // Of a leader.
+    // Problems of a leader.
 
-    /** Too few voters answer the leader, so it can't commit anything. */
+    /** Too few voters respond to the leader, so the leader cannot commit any entries. */
     NO_QUORUM(Severity.ERROR),
     /** The leader has not committed an entry of its own term yet (§8). */
     NOTHING_COMMITTED(Severity.ERROR),
-    /** The leader has reached its limit of 16 384 commands without a reply. */
+    /** The leader has reached its limit of 16 384 commands that are waiting for a reply. */
     TOO_MANY_PENDING(Severity.ERROR),
-    /** The leader accepts only reads and deletions, because its quorum needs a full disk. */
+    /**
+     * The leader accepts only reads and deletions, because it cannot form a quorum without a voter
+     * whose disk is full.
+     */
     WRITES_REFUSED(Severity.ERROR),
-    /** A follower and the leader have different states after the same entries. */
+    /** A follower and the leader have different states after applying the same entries. */
     STATE_DIVERGED(Severity.ERROR),
     /** The leader accepts no commands while it transfers leadership. */
     TRANSFERRING_LEADERSHIP(Severity.ERROR),
     /**
      * The command of a timer has failed within the last day, and no timer of that name has fired
-     * successfully since. The text names the timer.
+     * successfully since. The text of the problem names the timer.
      */
     TIMER_FAILED(Severity.WARNING),
-    /** Commits need a majority of the old and of the new voters (§6). */
+    /**
+     * A membership change is in progress, so commits need a majority of both the old and the new
+     * voters (§6).
+     */
     CHANGING_MEMBERSHIP(Severity.NOTICE),
 
-    // Of a follower, as its leader reports them.
+    // Problems of a follower, which its leader reports.
 
     /** The follower does not reply, but the leader has a quorum without it. */
     FOLLOWER_SILENT(Severity.WARNING),
@@ -152,79 +183,128 @@ public record Problem(
     FOLLOWER_LAGGING(Severity.WARNING),
     FOLLOWER_NEEDS_SNAPSHOT(Severity.WARNING),
 
-    // Of the node that reports them.
+    // Problems of the reporting node itself.
 
-    /** See {@link Problem#notStarted}. */
+    /**
+     * The node has a problem that it must solve itself before it counts as started. See {@link
+     * Problem#notStarted}.
+     */
     NOT_STARTED(Severity.ERROR, Check.STARTED),
-    /** See {@link Problem#notReady}. */
+    /**
+     * The node has a problem that only other nodes or an operator can solve. See {@link
+     * Problem#notReady}.
+     */
     NOT_READY(Severity.ERROR, Check.READY),
-    /** Too few of the nodes with voters answer this node. */
+    /** This node cannot reach enough of the nodes that run a group's voters to form a quorum. */
     QUORUM_UNREACHABLE(Severity.ERROR, Check.READY),
-    /** The node has just started, and can't tell yet whether the nodes that are silent are down. */
+    /**
+     * The node has just started, and cannot determine yet whether the nodes that have not responded
+     * are down.
+     */
     JUST_STARTED(Severity.ERROR, Check.READY),
+    /** No Raft group has started on this node yet. */
     NO_GROUPS(Severity.ERROR),
 
-    // Of the cluster.
+    // Problems of the cluster.
 
     /** The nodes are in more than one Pekko Cluster. */
     CLUSTER_SPLIT(Severity.ERROR),
     NODES_DOWN(Severity.ERROR),
-    /** Nodes wait to join the Pekko Cluster. */
+    /** Some nodes are waiting to join the Pekko Cluster. */
     NODES_JOINING(Severity.ERROR),
+    /** The disks of some nodes are full. */
     NODES_FULL(Severity.ERROR),
-    /** A node has damaged data that is not repaired yet. */
+    /** A node has corrupt data that has not been repaired yet. */
     DATA_DAMAGED(Severity.ERROR),
-    /** The replicas of a group differ, and no majority shows which of them is sound. */
+    /**
+     * The replicas of a group have different data, and no majority agrees, so it is unknown which
+     * replica is correct.
+     */
     REPLICAS_DIFFER(Severity.ERROR),
-    /** A node keeps files that differ from the majority's. */
+    /**
+     * A node is keeping the files of a replica whose data differed from the majority of the
+     * replicas, so that an operator can inspect them.
+     */
     FILES_OUTVOTED(Severity.ERROR),
-    /** The writes that a node keeps for a copy, a backup or the archive are filling its disk. */
+    /**
+     * A node is retaining writes that a replica copy, a backup or the archive (the continuous
+     * backup) still needs, and these writes are filling its disk.
+     */
     WRITES_RETAINED(Severity.WARNING),
     GROUPS_UNAVAILABLE(Severity.ERROR),
     GROUPS_REFUSING_WRITES(Severity.ERROR),
-    /** Nodes accept no writes, because a standby may take over, or has done so. */
+    /**
+     * Nodes have been closed for writes, because a standby cluster may take over or has taken over.
+     */
     CLOSED(Severity.ERROR),
     GROUPS_UNDER_REPLICATED(Severity.ERROR),
 
-    /** Nothing is archived, because the location belongs to another cluster or was emptied. */
+    /**
+     * The cluster does not write its archive (the continuous backup), because the archive's
+     * location belongs to another cluster or was emptied.
+     */
     ARCHIVE_REFUSED(Severity.ERROR),
 
+    /**
+     * Some nodes do not use mutual TLS, so any process that reaches their Pekko Raft port can read
+     * and delete all data.
+     */
     NO_MUTUAL_TLS(Severity.WARNING),
-    /** The clock of a node is wrong, or its time is uncertain. */
+    /**
+     * The wall clock of a node is wrong, or the node's time is uncertain because it has jumped or
+     * no majority of the nodes confirms it.
+     */
     CLOCK(Severity.WARNING),
-    /** The scrub of a node takes longer than {@code pekko-raft.event-store.scrub.interval}. */
+    /**
+     * The scrub of a node, which checks all stored data in the background, takes longer than {@code
+     * pekko-raft.event-store.scrub.interval}.
+     */
     SCRUB_LATE(Severity.WARNING),
-    /** The archive does not advance, has a warning, or has failed its restore drill. */
+    /**
+     * The archive (the continuous backup) is not advancing, has a warning, or has failed its
+     * restore drill (a test restore).
+     */
     ARCHIVE(Severity.WARNING),
 
     /**
-     * A single replica takes more than half of the space on its disk. Further nodes can't relieve
-     * it, so the store needs larger disks or more groups.
+     * A single replica occupies more than half of the space on its disk. Adding nodes does not make
+     * a replica smaller, so the event store needs larger disks or more groups.
      */
     MORE_GROUPS_NEEDED(Severity.WARNING),
 
-    /** A machine group does not serve yet, or nodes have not initialized its machine. */
+    /**
+     * A group that {@code ClusterRaft} runs does not serve requests yet, or nodes have not
+     * initialized its state machine with {@code ClusterRaft.init}.
+     */
     MACHINE_WAITING(Severity.WARNING),
 
     /**
-     * An instance of a projection has failed three times without progress, or has used up its
-     * restarts. The text names the instances, but not the failure, which may quote an event.
+     * An instance of a projection has failed three times without making progress, or has used up
+     * its restarts. The text of the problem names the instances. It omits the exception, which may
+     * quote an event.
      */
     PROJECTION_FAILING(Severity.WARNING),
 
-    /** A projection has missed events, and nobody has accepted that. */
+    /** A projection has missed events, and no operator has accepted that gap. */
     PROJECTION_INCOMPLETE(Severity.WARNING),
 
     /**
-     * Deleted events wait for a projection that has a stopped or paused instance. That delays
-     * erasures, and the projection misses these events when the wait ends.
+     * Deleted events are being retained for a projection that has a stopped or paused instance.
+     * This delays the erasure of the events from the disks. If the retention period expires first,
+     * the projection misses these events.
      */
     PROJECTION_HOLDS_DELETIONS(Severity.WARNING),
 
-    /** A new index of a view can't be computed for some rows, and answers no query. */
+    /**
+     * The value of a new index of a view (a projection's read model) cannot be computed for some
+     * rows, so the index cannot be queried.
+     */
     INDEX_FAILED(Severity.WARNING),
 
-    /** A kind that only a newer version knows, as during a rolling upgrade. */
+    /**
+     * The problem was reported by a newer version, for example during a rolling upgrade, and has a
+     * kind that does not exist in this version.
+     */
     @JsonEnumDefaultValue
     UNKNOWN(Severity.WARNING);
 
@@ -243,76 +323,86 @@ public record Problem(
   }
 
   /**
-   * A problem that the node itself has to solve. It fails the readiness and the startup check.
+   * Creates a problem that the node itself has to solve. The problem fails the readiness check and
+   * the startup check.
    *
-   * @param sentence names the affected object, such as an entity type. The health checks show it
-   *     without the admin token
+   * @param sentence a description of the problem that names the affected object, such as an entity
+   *     type. The health checks show this text even to callers without the admin token
    */
   public static Problem notStarted(String sentence) {
     return of(Kind.NOT_STARTED, sentence);
   }
 
   /**
-   * A problem that only other nodes or an operator can solve. It fails the readiness check, but not
-   * the startup check, because a restart would not help.
+   * Creates a problem that only other nodes or an operator can solve. The problem fails the
+   * readiness check. It does not fail the startup check, because a restart would not help.
    *
-   * @param sentence names the affected object, such as an entity type. The health checks show it
-   *     without the admin token
+   * @param sentence a description of the problem that names the affected object, such as an entity
+   *     type. The health checks show this text even to callers without the admin token
    */
   public static Problem notReady(String sentence) {
     return of(Kind.NOT_READY, sentence);
   }
 
   /**
-   * Creates a problem that names no node, group or peer, and has no advice. A test can use it to
-   * check how the application reacts to a kind of problem.
+   * Creates a problem that names no node, group or peer, and has no advice. A test can use this
+   * method to check how the application reacts to a kind of problem.
    */
   public static Problem of(Kind kind, String text) {
     return new Problem(kind, List.of(), List.of(), Optional.empty(), text, Optional.empty());
   }
 
-  /** This problem, as one of a peer. */
+  /**
+   * Returns a copy of this problem that is attributed to the peer {@code id} of the given group.
+   */
   @InternalApi
   public Problem ofPeer(String group, PeerId id) {
     return new Problem(kind, nodes, List.of(group), Optional.of(id), text, advice);
   }
 
-  /** This problem, for other nodes. */
+  /** Returns a copy of this problem in which the affected nodes are replaced by {@code names}. */
   @InternalApi
   public Problem withNodes(List<String> names) {
     return new Problem(kind, names, groups, peer, text, advice);
   }
 
-  /** This problem, for other groups. */
+  /** Returns a copy of this problem in which the affected groups are replaced by {@code names}. */
   @InternalApi
   public Problem withGroups(List<String> names) {
     return new Problem(kind, nodes, names, peer, text, advice);
   }
 
-  /** This problem, with other advice. */
+  /** Returns a copy of this problem with the given advice for the operator. */
   @InternalApi
   public Problem withAdvice(String sentences) {
     return new Problem(kind, nodes, groups, peer, text, Optional.of(sentences));
   }
 
-  /** The severity of its kind. */
+  /** Returns the severity of this problem, which is determined by its kind. */
   public Severity severity() {
     return kind.severity;
   }
 
-  /** Whether it fails a health check of the node on which it occurs. */
+  /**
+   * Returns true if this problem fails the given health check of the node on which the problem
+   * occurs.
+   */
   public boolean fails(Check check) {
     return kind.failed.contains(check);
   }
 
-  /** The peer, the text and the advice, as complete sentences. */
+  /**
+   * Returns the problem as complete sentences, consisting of the peer's name (if there is a peer),
+   * the text and the advice.
+   */
   public String description() {
     var sentence = peer.map(id -> subject(id) + " " + text).orElse(text);
     return sentence + (sentence.endsWith(".") ? "" : ".") + advice.map(" "::concat).orElse("");
   }
 
   private String subject(PeerId id) {
-    // A node without a data directory is named after its peer.
+    // Omit a node name that equals the peer id, because it would only repeat the id. A node without
+    // a data directory is named after its peer.
     var node = nodes.stream().filter(name -> !name.equals(id.value())).findFirst();
     var name = id + node.map(" on "::concat).orElse("");
     return groups.size() == 1
@@ -320,7 +410,7 @@ public record Problem(
         : "In " + PrintableText.groups(groups) + ", " + name;
   }
 
-  /** The {@link #description}. */
+  /** Returns the same text as {@link #description}. */
   @Override
   public String toString() {
     return description();

@@ -7,20 +7,32 @@ import java.util.SortedMap;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * A projection that keeps its offsets in the event store, as one node sees it.
+ * The status of a projection that keeps its offsets in the event store, as one node sees it.
  *
- * @param state of its instances' states, the one that {@link State} declares last
- * @param view empty if it has none, or if its group does not answer
- * @param instances one for each key of its {@code ProjectionId}s, sorted by key, apart from those
- *     that are retired, or whose slices others have taken over. Slices that no instance reads
- *     follow, as stopped instances with keys such as {@code uncovered:Order:512-1023}
- * @param skipped how many events it has skipped since it was created or rebuilt. An offset that was
- *     set by hand counts as one
+ * <p>A projection consists of <em>instances</em>, one for each {@code ProjectionId}. It may fill a
+ * <em>view</em>, which is a read model whose tables are stored in the event store. A
+ * <em>rebuild</em> processes all events again. The rebuild of a view writes new rows while readers
+ * are still served the old rows. The offsets and the view of a projection are stored in one of the
+ * event store's Raft groups, which is called the projection's group below.
+ *
+ * @param state the instance state that needs the most attention, that is, the state declared last
+ *     in {@link State} among the states of all instances
+ * @param view the size of the projection's view, or empty if the projection has no view or its
+ *     group does not respond
+ * @param instances one entry for each key of the projection's {@code ProjectionId}s, sorted by key.
+ *     The list omits instances that have been retired, or whose slices other instances have taken
+ *     over. Slices that no instance reads are listed at the end, as stopped instances with keys
+ *     such as {@code uncovered:Order:512-1023}
+ * @param skipped the number of events that the projection has skipped since it was created or
+ *     rebuilt. Setting an offset manually counts as one skip
  * @param partitionOffsets the entries of a {@code MergeableOffset}, which all instances share
- * @param rebuild the rebuild of its view that is in progress. The other components describe the
- *     rows that readers get, but {@code state} also counts the instances of the rebuild
- * @param gap whether it lacks events. For a view, this concerns the rows that readers get
- * @param heldBack the deleted events that wait for it; empty if there are none
+ * @param rebuild the rebuild of the view, if one is in progress. The other components describe the
+ *     rows that are served to readers, except that {@code state} also covers the instances of the
+ *     rebuild
+ * @param gap whether the projection has missed events. For a view, this refers to the rows that are
+ *     served to readers
+ * @param heldBack the deleted events that are retained because this projection has not processed
+ *     them, or empty if there are no such events
  */
 @ApiMayChange
 public record ProjectionStatus(
@@ -34,65 +46,93 @@ public record ProjectionStatus(
     Gap gap,
     Optional<HeldBack> heldBack) {
 
-  /** Whether it lacks events, other than those on its list of skipped ones. */
+  /**
+   * Returns true if the projection is known to have missed events, not counting the events on its
+   * list of skipped events.
+   */
   public boolean isIncomplete() {
     return gap == Gap.ACCEPTED || gap == Gap.MISSED;
   }
 
-  /** Whether a projection lacks events. A gap stays until a rebuild that has none. */
+  /**
+   * Indicates whether a projection has a gap, that is, whether it has missed events of its source.
+   * A gap is reported until the projection has been rebuilt without a gap.
+   */
   public enum Gap {
     NONE,
-    /** A group does not answer. */
+    /**
+     * It is unknown whether the projection has a gap, because a Raft group of the event store does
+     * not respond.
+     */
     UNKNOWN,
     /**
-     * It has begun behind a deletion with consent, or an operator has moved a view's offset. Or a
-     * retired instance of a view has not processed all events of its source.
+     * The projection has a gap that the application or an operator has accepted. Either the
+     * projection was allowed to start although events of its source had been deleted, or an
+     * operator has moved the offset of a view, or a retired instance of a view has not processed
+     * all events of its source.
      */
     ACCEPTED,
-    /** Events were removed before it had processed them, or it has skipped too many to list. */
+    /**
+     * Events were removed before the projection had processed them, or the projection has skipped
+     * more events than its list of skipped events can hold.
+     */
     MISSED
   }
 
   /**
-   * Events that are deleted, but stay on the disks until a projection has processed them, for at
-   * most half of {@code pekko-raft.event-store.erase-within}. Each group counts them about once a
-   * second, and less often if they are many.
+   * Describes the events that have been deleted but are retained on the disks ("held back") until a
+   * projection has processed them. Events are retained for at most half of {@code
+   * pekko-raft.event-store.erase-within}. Each Raft group of the event store counts its retained
+   * events about once a second, and less often if there are many.
    *
-   * @param events also the later deleted events of the same entities
-   * @param since the time of the oldest of these deletions
+   * @param events the number of retained events, including the later deleted events of the same
+   *     entities
+   * @param since the time of the oldest deletion whose events are retained
    */
   public record HeldBack(long events, Instant since) {}
 
-  /** What an instance does. A later state needs more attention. */
+  /**
+   * The state of a projection instance. The states are declared in increasing order of the
+   * attention that they need from an operator.
+   */
   public enum State {
     RUNNING,
     /**
-     * Another instance still reads some or all of its slices. That is normal for a while when their
-     * number changes.
+     * The instance is waiting because another instance still reads some or all of its slices. This
+     * is normal for a while after the number of instances has changed.
      */
     WAITING,
-    /** An operator or {@code ProjectionManagement} has paused it. */
+    /** An operator or {@code ProjectionManagement} has paused the instance. */
     PAUSED,
-    /** Its group does not answer, or a node that may run it. */
+    /**
+     * The state is unknown, because the Raft group that stores the projection, or a node that may
+     * be running the instance, does not respond.
+     */
     UNKNOWN,
-    /** It has failed since it last made progress, and tries again. */
+    /** The instance has failed since it last made progress, and is retrying. */
     FAILING,
-    /** No node runs it, it has used up its restarts, or its source has completed. */
+    /**
+     * No node is running the instance, the instance has used up its restarts, or its source has
+     * completed.
+     */
     STOPPED
   }
 
   /**
-   * The part of a projection that has one {@code ProjectionId}.
+   * The status of one projection instance, which is the part of a projection that has one {@code
+   * ProjectionId}.
    *
-   * @param nodes the names of the nodes that have started it; more than one only during a move or
-   *     by mistake
-   * @param offset the stored one, as text; empty before the first
-   * @param lagMillis the age of the oldest event of its source behind its stored offset. It is 0
-   *     only if there is none, and empty if that is unknown, as before its first start. For a
-   *     source outside of this store, it is the age of the oldest envelope that it has received and
-   *     not committed, and never 0
-   * @param failuresInARow since it last made progress
-   * @param lastFailure is forgotten when the instance leaves its node
+   * @param nodes the names of the nodes that have started the instance. There is more than one node
+   *     only while the instance moves between nodes, or if it was started twice by mistake
+   * @param offset the stored offset as text, or empty if the instance has not stored an offset yet
+   * @param lagMillis the age, in milliseconds, of the oldest event in the instance's source that
+   *     comes after the stored offset. The lag is 0 only if there is no such event, and empty if it
+   *     is unknown, for example before the instance first starts. For a source outside this event
+   *     store, the lag is the age of the oldest envelope that the instance has received and not
+   *     committed, and is never 0
+   * @param failuresInARow the number of failures since the instance last made progress
+   * @param lastFailure the most recent failure of the instance. The failure is forgotten when the
+   *     instance leaves its node
    */
   public record Instance(
       String key,
@@ -104,15 +144,18 @@ public record ProjectionStatus(
       Optional<Failure> lastFailure) {}
 
   /**
-   * The new rows of a view, to which its readers switch when they have caught up.
+   * The status of a rebuild of a view. A rebuild processes all events again and writes new rows
+   * beside the old rows. Readers switch to the new rows when the rebuild has caught up.
    *
-   * @param progress their size, and the offsets, lags and failures of the instances that fill them
-   * @param waitsFor what must happen before the switch, apart from catching up; for a person to
-   *     read
-   * @param frozen whether the old rows take no events. That lasts a few seconds at most before a
-   *     switch, but for the whole rebuild if the view's source is not this store
-   * @param abandonedSwitches how often the old rows were frozen and then took events again, because
-   *     the rebuild did not catch up
+   * @param progress the size of the new rows, and the offsets, lags and failures of the instances
+   *     that write them
+   * @param waitsFor a human-readable description of what must happen before the switch, apart from
+   *     catching up
+   * @param frozen true if events are currently not applied to the old rows. The old rows are
+   *     normally frozen for at most a few seconds before the switch, but they are frozen for the
+   *     whole rebuild if the view's source is not this event store
+   * @param abandonedSwitches the number of times that the old rows were frozen and then unfrozen
+   *     again because the rebuild did not catch up
    */
   public record Rebuild(
       ProjectionStatus progress,
@@ -121,25 +164,28 @@ public record ProjectionStatus(
       int abandonedSwitches) {}
 
   /**
-   * An exception of a handler, a source or the store.
+   * A failure of a projection instance, caused by an exception in its handler, in its source or in
+   * the event store.
    *
-   * @param text may have personal data, so it is empty in a response that needs no admin token
-   * @param offset of the envelope on which the handler has failed, or of the event that can't be
-   *     deserialized; for a group, that of its first envelope. It is empty after other failures,
-   *     and in a response that needs no admin token
+   * @param text a description of the exception. The text may contain personal data, so it is empty
+   *     in a response that requires no admin token
+   * @param offset the offset of the envelope on which the handler failed, or of the event that
+   *     cannot be deserialized. If the handler processes a group of envelopes, this is the offset
+   *     of the first envelope. The offset is empty for other failures, and in a response that
+   *     requires no admin token
    */
   public record Failure(Instant time, Optional<String> text, Optional<String> offset) {}
 
   /**
-   * The size of a view.
+   * The size of a view (the read model that a projection fills), and the state of its indexes.
    *
-   * @param bytes of its rows and index entries on one replica, before compression
-   * @param incompleteIndexes the indexes that are still being filled, and answer no query yet
-   * @param failedIndexes those of {@code incompleteIndexes} whose value can't be computed for some
-   *     rows. They answer no query until a release corrects them, or those rows are changed or
-   *     deleted
-   * @param tables sorted by their names. One that the application no longer declares keeps its rows
-   *     until a rebuild
+   * @param bytes the size of the view's rows and index entries on one replica, before compression
+   * @param incompleteIndexes the indexes that are still being filled and cannot be queried yet
+   * @param failedIndexes the subset of {@code incompleteIndexes} whose value cannot be computed for
+   *     some rows. Such an index cannot be queried until a release of the application corrects it,
+   *     or until those rows are changed or deleted
+   * @param tables the tables of the view, sorted by name. A table that the application no longer
+   *     declares keeps its rows until the view is rebuilt
    */
   public record ViewSize(
       long rows,
@@ -151,19 +197,21 @@ public record ProjectionStatus(
   /**
    * The size of one table of a view.
    *
-   * @param name empty for the unnamed table
-   * @param keyType the types of the parts of its keys, such as {@code text+number}
-   * @param lacksEvents whether a release that does not declare it has processed events, before it
-   *     was added or after it was removed
+   * @param name the name of the table, or the empty string for the unnamed table
+   * @param keyType the types of the parts of the table's keys, such as {@code text+number}
+   * @param lacksEvents true if the table has missed events, because they were processed by a
+   *     release of the application that does not declare the table. That can happen before the
+   *     table is added or after it is removed
    */
   public record TableSize(
       String name, String keyType, long rows, long bytes, boolean lacksEvents) {}
 
   /**
-   * All projections, sorted by name.
+   * The status of all projections, sorted by name.
    *
-   * @param silentGroups the groups that have not answered, whose projections may be missing
-   * @param silentNodes the nodes that have not said which instances they run
+   * @param silentGroups the Raft groups of the event store that have not responded. The projections
+   *     that they store may be missing from the list
+   * @param silentNodes the nodes that have not reported which projection instances they run
    */
   public record Listing(
       List<ProjectionStatus> projections, List<String> silentGroups, List<String> silentNodes) {}

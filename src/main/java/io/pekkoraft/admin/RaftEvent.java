@@ -10,14 +10,14 @@ import java.util.SortedSet;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * An event of a peer, such as a change of its role. These events are published on the actor
- * system's {@code EventStream}.
+ * A monitoring event of a peer (a member of a Raft group), such as a change of its role. These
+ * events are published on the actor system's {@code EventStream}.
  *
  * <pre>{@code
  * system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, subscriber));
  * }</pre>
  *
- * <p>New versions may add events and record components: code that distinguishes the event types
+ * <p>New versions may add events and record components, so code that distinguishes the event types
  * needs a default branch.
  */
 @ApiMayChange
@@ -29,14 +29,14 @@ public sealed interface RaftEvent {
   PeerId peer();
 
   /**
-   * The event as text. It continues a sentence that begins with the peer's name: {@code is LEADER
-   * in term 3}.
+   * Returns the event as text. The text continues a sentence that begins with the peer's name, for
+   * example {@code is LEADER in term 3}.
    */
   String description();
 
   /**
-   * Whether an operator may need to act. Such events are logged at WARN or ERROR, except the lost
-   * quorum and the aborted transfer of a leader that is being stopped.
+   * Returns true if an operator may need to act. Such events are logged at WARN or ERROR, except
+   * when a leader that is being stopped loses its quorum or aborts a leadership transfer.
    */
   default boolean isWarning() {
     return false;
@@ -51,11 +51,11 @@ public sealed interface RaftEvent {
 
   /**
    * The role, the term or the known leader of the peer has changed. A peer that stops or fails
-   * reports itself as a follower without a leader, which is how it starts again.
+   * reports itself as a follower without a leader, which is also the state in which it restarts.
    *
-   * <p>This event is for monitoring. A new leader may not have applied its log yet, and a late
-   * subscriber gets no event. To run an actor on the leader, use {@code
-   * RaftGroup.spawnWhileLeader}.
+   * <p>Use this event only for monitoring. A new leader may not have applied its log yet, and a
+   * subscriber does not receive events that were published before it subscribed. To run an actor on
+   * the leader, use {@code RaftGroup.spawnWhileLeader}.
    */
   record RoleChanged(
       String group, PeerId peer, RaftStatus.Role role, Term term, Optional<PeerId> leader)
@@ -75,8 +75,9 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The leader has applied the first entry of its term, so its state includes all that earlier
-   * leaders have committed (§8). Published again if it recovers from {@link ApplyFailed}.
+   * The leader has applied the first entry of its term, so its state includes everything that
+   * earlier leaders have committed (§8). The event is published again if the leader recovers from
+   * {@link ApplyFailed}.
    */
   record LeaderReady(String group, PeerId peer, Term term) implements RaftEvent {
     @Override
@@ -122,9 +123,9 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer knows a leader again, after it stepped down with {@link QuorumLost}.
+   * The group has a known leader again, after this peer stepped down with {@link QuorumLost}.
    *
-   * @param timeWithoutQuorum the time since a quorum last answered this peer while it was the
+   * @param timeWithoutQuorum the time since a quorum last responded to this peer while it was the
    *     leader
    */
   record QuorumRegained(
@@ -146,19 +147,22 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     /** Why leadership is transferred. */
     public enum Cause {
-      /** An operator or the application requested it. */
+      /** An operator or the application requested the transfer. */
       REQUESTED,
       /** The leader is about to be stopped. */
       STOPPING,
-      /** The successor is preferred as leader ({@code pekko-raft.leadership}). */
+      /** The transfer target is preferred as leader ({@code pekko-raft.leadership}). */
       PREFERRED_LEADER,
       /** The leader's disk is stalled. */
       DISK_STALLED,
-      /** The leader's disk is nearly full, and a quorum of other voters has room. */
+      /** The leader's disk is nearly full, and a quorum of other voters has enough free space. */
       DISK_FULL,
       /** The leader cannot apply a committed entry that another peer may be able to apply. */
       APPLY_FAILED,
-      /** An actor of {@code RaftGroup.spawnWhileLeader} keeps failing on the leader's node. */
+      /**
+       * An actor that was started with {@code RaftGroup.spawnWhileLeader} keeps failing on the
+       * leader's node.
+       */
       LEADER_ACTOR_FAILING
     }
 
@@ -178,16 +182,18 @@ public sealed interface RaftEvent {
     }
   }
 
-  /** A leadership transfer has ended. */
+  /** A leadership transfer has completed or was aborted. */
   record LeadershipTransferEnded(String group, PeerId peer, Term term, PeerId to, Outcome outcome)
       implements RaftEvent {
-    /** How a leadership transfer ended. */
+    /** The outcome of a leadership transfer. */
     public enum Outcome {
-      /** The successor was told to become a candidate, and the peer no longer leads. */
+      /**
+       * The transfer target was told to start an election, and this peer is no longer the leader.
+       */
       COMPLETED,
-      /** The transfer took too long. */
+      /** The transfer took too long and was aborted. */
       TIMED_OUT,
-      /** The peer stopped leading for another reason. */
+      /** The peer lost its leadership for a reason other than the transfer. */
       SUPERSEDED
     }
 
@@ -219,9 +225,9 @@ public sealed interface RaftEvent {
   /**
    * The peer has formed or joined a group.
    *
-   * @param groupId identifies the group independently of its name
-   * @param founders the initial peers of the group, if this peer is one of them; empty if a leader
-   *     has added this peer
+   * @param groupId the id that identifies the group independently of its name
+   * @param founders the founding members (initial peers) of the group, if this peer is one of them.
+   *     The set is empty if a leader added this peer later
    */
   record GroupJoined(String group, PeerId peer, GroupId groupId, SortedSet<PeerId> founders)
       implements RaftEvent {
@@ -240,8 +246,8 @@ public sealed interface RaftEvent {
   /**
    * The peer has not been able to form or join a group after repeated attempts.
    *
-   * @param problem the reason, and what to do about it
-   * @param isWarning false while other founders of the group may still be starting
+   * @param problem the reason, and what an operator can do about it
+   * @param isWarning false while other founding members of the group may still be starting
    */
   record GroupNotJoined(String group, PeerId peer, String problem, boolean isWarning)
       implements RaftEvent {
@@ -252,8 +258,8 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer has ignored messages of another group. Published at most once a minute for each
-   * sender.
+   * The peer has ignored messages from a different group. The event is published at most once a
+   * minute for each sender.
    *
    * @param senderGroup the id of the sender's group
    * @param ownGroup the id of this peer's group
@@ -306,9 +312,9 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The group has recorded a different incarnation for this peer, because the peer has lost its
-   * disk or was started with another data directory. The peer neither votes nor leads until it is
-   * started with its former data, or is removed from the group and added again.
+   * The group has recorded a different {@link Incarnation} for this peer, because the peer has lost
+   * its disk or was started with another data directory. The peer neither votes nor becomes leader
+   * until it is started with its former data, or is removed from the group and added again.
    *
    * @param reporter the peer that has reported the mismatch
    */
@@ -347,10 +353,13 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer is receiving a snapshot from its leader. Published when {@code percent} changes.
+   * The peer is receiving a snapshot from its leader. The event is published whenever {@code
+   * percent} changes.
    *
-   * @param length the size of the snapshot in bytes; in the event store, that of the copied files
-   * @param percent how much of the snapshot the peer has on disk, rounded down to a multiple of 10
+   * @param length the size of the snapshot in bytes. For a replica of the event store, this is the
+   *     size of the database files that are being copied
+   * @param percent the percentage of the snapshot that the peer has on disk, rounded down to a
+   *     multiple of 10
    */
   record ReceivingSnapshot(
       String group, PeerId peer, LogPosition position, long length, int percent)
@@ -367,8 +376,8 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer has restored its state from a snapshot: after a start, or because its leader has sent
-   * one (§7).
+   * The peer has restored its state from a snapshot, either after starting or because its leader
+   * sent the snapshot (§7).
    *
    * @param length the size of the snapshot in bytes
    */
@@ -383,7 +392,7 @@ public sealed interface RaftEvent {
     }
   }
 
-  /** The peer could not write or receive a snapshot. It tries again later. */
+  /** The peer could not write or receive a snapshot, and will retry later. */
   record SnapshotFailed(String group, PeerId peer, LogPosition position, String reason)
       implements RaftEvent {
     @Override
@@ -402,11 +411,13 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * A follower and the leader have different states after the same entries. The peers compare
-   * states of up to 32 MiB after each election, and each minute while commands arrive. Published by
-   * the leader. While the states differ, the leader's {@link Explanation} reports it, too.
+   * A follower and the leader have different states after applying the same entries. The peers
+   * compare states of up to 32 MiB after each election, and every minute while commands arrive. The
+   * leader publishes this event. As long as the states differ, the leader's {@link Explanation}
+   * also reports the problem.
    *
-   * @param equalAt the last index at which the states are known to have been equal, or 0
+   * @param equalAt the last index at which the states are known to have been equal, or 0 if no such
+   *     index is known
    * @param differentAt the first index at which the states are known to differ
    */
   record StateDiverged(
@@ -435,7 +446,7 @@ public sealed interface RaftEvent {
   // Problems.
 
   /**
-   * A write of the peer has been in progress for longer than {@code
+   * A disk write of the peer has been in progress for longer than {@code
    * pekko-raft.leadership.disk-timeout}.
    *
    * @param duration how long the write has been in progress
@@ -455,7 +466,7 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The write that {@link DiskStalled} reported has ended.
+   * The disk write that {@link DiskStalled} reported is no longer pending.
    *
    * @param duration how long the write took
    */
@@ -470,10 +481,11 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer has lost the end of its journal, or its snapshot. The group's leader repairs it. Until
-   * then the peer does not lead, and does not vote if its journal is affected.
+   * The peer has lost the end of its journal, or its snapshot. The group's leader repairs the peer
+   * by sending the lost data. Until then, the peer does not become leader, and if its journal is
+   * affected, it does not vote either.
    *
-   * @param loss which data is lost, and what the repair needs
+   * @param loss a description of the lost data and of what the repair requires
    */
   record DataLost(String group, PeerId peer, String loss) implements RaftEvent {
     @Override
@@ -487,7 +499,7 @@ public sealed interface RaftEvent {
     }
   }
 
-  /** The peer has everything again that {@link DataLost} reported. */
+  /** The peer has recovered all the data whose loss {@link DataLost} reported. */
   record DataRepaired(String group, PeerId peer) implements RaftEvent {
     @Override
     public String description() {
@@ -496,16 +508,16 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The leader has refused proposals (commands that it was asked to append to the log). For each
-   * reason, the first refusal is published at once. Further refusals within a second are only
-   * counted. Their number is published with the first refusal or heartbeat after that interval, or
-   * when the leader steps down.
+   * The leader has rejected proposals (commands that it was asked to append to the log). For each
+   * reason, the first rejection is published immediately. Further rejections within a second are
+   * only counted. Their number is published with the first rejection or heartbeat after that
+   * second, or when the leader steps down.
    *
-   * @param count the number of refused proposals since the last such event
+   * @param count the number of rejected proposals since the last such event
    */
   record ProposalsRefused(String group, PeerId peer, Reason reason, long count)
       implements RaftEvent {
-    /** Why the proposals were refused. */
+    /** The reason why the proposals were rejected. */
     public enum Reason {
       /** The leader is transferring leadership. */
       TRANSFERRING_LEADERSHIP,
@@ -515,7 +527,8 @@ public sealed interface RaftEvent {
        */
       OVERLOADED,
       /**
-       * The cluster is closed for writes, by {@code ctl close} or by the promotion of a standby.
+       * The cluster has been closed for writes, by the command {@code ctl close} or because a
+       * standby cluster was promoted to replace it.
        */
       CLOSED,
       /** The command is larger than {@code pekko-raft.proposals.max-command-size}. */
@@ -554,8 +567,8 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer cannot apply a committed entry, and applies no later entries. The peer tries again
-   * after each backoff. The entry can be skipped with {@code RaftAdmin.skipEntry}.
+   * The peer cannot apply a committed entry, and therefore applies no later entries. The peer keeps
+   * retrying with a backoff. An operator can skip the entry with {@code RaftAdmin.skipEntry}.
    */
   record ApplyFailed(String group, PeerId peer, LogIndex index, String reason)
       implements RaftEvent {
@@ -577,7 +590,7 @@ public sealed interface RaftEvent {
   /**
    * The entry that {@link ApplyFailed} reported has been applied or skipped.
    *
-   * @param duration the time since the peer first failed to apply it
+   * @param duration the time since the peer first failed to apply the entry
    */
   record ApplyResumed(String group, PeerId peer, LogIndex index, Duration duration)
       implements RaftEvent {
@@ -592,10 +605,11 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * A peer has failed.
+   * The peer has stopped with an error.
    *
    * @param reason the message of the error
-   * @param restartIn the time until the peer is restarted; empty if it is not restarted
+   * @param restartIn the time until the peer is restarted, or empty if the peer will not be
+   *     restarted
    */
   record PeerFailed(String group, PeerId peer, String reason, Optional<Duration> restartIn)
       implements RaftEvent {

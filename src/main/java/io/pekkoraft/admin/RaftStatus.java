@@ -9,116 +9,142 @@ import java.util.SortedMap;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
-/** The status of one peer, as the peer itself sees it (Figure 2 of the Raft paper). */
+/**
+ * The status of one peer (a member of a Raft group), as the peer itself sees it. The status
+ * contains the Raft state from Figure 2 of the Raft paper, and information about the peer's health.
+ */
 @ApiMayChange
 @DoNotInherit
 public interface RaftStatus {
-  /** The peer that reports. */
+  /** The id of the peer that this status describes. */
   PeerId id();
 
-  /** The name of its group. */
+  /** The name of the peer's group. */
   String group();
 
-  /** Its role in {@link #term}. */
+  /** The peer's role in the current {@link #term}. */
   Role role();
 
   /** The latest term that the peer has seen. */
   Term term();
 
-  /** The leader of that term; empty if the peer knows none. */
+  /** The leader of the current {@link #term}, or empty if no leader is known to the peer. */
   Optional<PeerId> leader();
 
-  /** The candidate that got the peer's vote in that term; empty if it has not voted. */
+  /**
+   * The candidate for which the peer voted in the current {@link #term}, or empty if the peer has
+   * not voted in that term.
+   */
   Optional<PeerId> votedFor();
 
-  /** The last entry that the peer knows to be committed. */
+  /** The index of the last entry that the peer knows to be committed. */
   LogIndex commitIndex();
 
-  /** The last entry that its state machine has applied. */
+  /** The index of the last entry that the peer's state machine has applied. */
   LogIndex lastApplied();
 
-  /** The first entry in the peer's log; {@link #lastIndex} + 1 when the log is empty. */
+  /**
+   * The index of the first entry in the peer's log, or {@link #lastIndex} + 1 if the log is empty.
+   */
   LogIndex firstIndex();
 
-  /** The last entry in the peer's log, which may not be committed. */
+  /** The index of the last entry in the peer's log. The entry is not necessarily committed. */
   LogIndex lastIndex();
 
-  /** The progress of each follower; empty unless this peer leads. */
+  /** The replication progress of each follower. The map is empty unless this peer is the leader. */
   SortedMap<PeerId, FollowerStatus> followers();
 
   /**
-   * The latest configuration that this peer knows. It is committed if its version is not after
-   * {@link #commitIndex}.
+   * The latest configuration (group membership) that this peer has. The configuration is committed
+   * if its version is not greater than {@link #commitIndex}.
    */
   VersionedConfiguration configuration();
 
   /**
-   * Whether the group has recorded a different incarnation for this peer. Such a peer neither votes
-   * nor leads.
+   * True if the group has recorded a different {@link Incarnation} for this peer, because the peer
+   * has lost its disk or was started with another data directory. Such a peer neither votes nor
+   * becomes leader.
    */
   boolean incarnationMismatch();
 
   /**
-   * The index that the peer must have applied to count as caught up. It is the first commit index
-   * that a leader announces after the peer starts. It is raised when the peer falls behind by more
-   * than 10 000 entries, and while it waits for its leader's snapshot.
+   * The index that the peer must have applied to count as caught up. Initially, the target is the
+   * first commit index that a leader announces after the peer starts. The target is raised when the
+   * peer falls behind by more than 10 000 entries, and while the peer waits for a snapshot from its
+   * leader.
    */
   LogIndex catchUpTarget();
 
-  /** The id of the group; {@link GroupId#NONE} if the peer belongs to none yet. */
+  /**
+   * The id of the peer's group, or {@link GroupId#NONE} if the peer does not belong to a group yet.
+   */
   GroupId groupId();
 
   /**
-   * Why the peer could not form or join a group with the other peers it was started with, and what
-   * to do about it; empty if there is no problem. The text continues a sentence that begins with
-   * the peer's name.
+   * The reason why the peer could not form or join a group with the other peers that it was started
+   * with, and what to do about it. The result is empty if there is no such problem. The text
+   * continues a sentence that begins with the peer's name.
    */
   Optional<String> groupProblem();
 
   /**
-   * Whether a write has been waiting for longer than {@code pekko-raft.leadership.disk-timeout}.
+   * True if a disk write has been pending for longer than {@code
+   * pekko-raft.leadership.disk-timeout}.
    */
   boolean diskStalled();
 
   /**
-   * Which data the peer has lost, and what its repair needs; empty if it has lost nothing or is
-   * repaired.
+   * A description of the data that the peer has lost and of what the repair requires. The result is
+   * empty if the peer has lost nothing or has been repaired.
    */
   Optional<String> dataLoss();
 
   /** The term of the entry at {@link #lastIndex}. */
   Term lastTerm();
 
-  /** Whether {@link #dataLoss} concerns the journal, so that the peer does not vote. */
+  /**
+   * True if the peer has lost part of its journal (see {@link #dataLoss}). Such a peer does not
+   * vote until it has been repaired.
+   */
   boolean incomplete();
 
   /**
-   * Whether the peer stores events on a disk with less free space than {@code
-   * pekko-raft.event-store.min-free-space}. It gets no entries while a quorum has room.
+   * True if the peer belongs to the event store and its disk has less free space than {@code
+   * pekko-raft.event-store.min-free-space}. Such a peer receives no log entries as long as a quorum
+   * of the group has enough free space.
    */
   boolean diskFull();
 
   /**
-   * How much the peer has received of its leader's snapshot, or of the files of a copy, from 0 to
-   * 1; 0 if there is none.
+   * The fraction, from 0 to 1, that the peer has received of its leader's snapshot, or of the
+   * database files that it is copying from another replica. The result is 0 if no such transfer is
+   * in progress.
    */
   double snapshotProgress();
 
   /**
-   * The size in bytes of the snapshot from which the peer would restart; 0 if it has none. A
-   * snapshot of the event store is always small, because the events are in RocksDB.
+   * The size in bytes of the snapshot from which the peer would restart, or 0 if the peer has no
+   * snapshot. The snapshot of an event store replica is always small, because the events are stored
+   * in RocksDB.
    */
   long snapshotBytes();
 
-  /** The number of timers that the state machine has started, and that have not ended yet. */
+  /**
+   * The number of timers that the state machine has started and that have neither fired nor been
+   * canceled.
+   */
   int pendingTimers();
 
-  /** The {@linkplain StateMachine#version() version} that is in effect at {@link #lastApplied}. */
+  /**
+   * The {@linkplain StateMachine#version() state machine version} that is in effect at {@link
+   * #lastApplied}.
+   */
   int machineVersion();
 
   /**
-   * The {@linkplain StateMachine#version() version} of this peer's own state machine. It comes into
-   * effect when all members have it. While the peer recovers or joins, this is 1.
+   * The {@linkplain StateMachine#version() version} that this peer's own state machine declares. A
+   * version takes effect when all members of the group support it. While the peer is recovering or
+   * joining, the result is 1.
    */
   int supportedMachineVersion();
 
@@ -142,7 +168,9 @@ public interface RaftStatus {
     return lastApplied().isAtLeast(catchUpTarget());
   }
 
-  /** Whether this peer acts as leader. Another one may lead a later term already. */
+  /**
+   * True if this peer acts as the leader. Another peer may already be the leader of a later term.
+   */
   default boolean isLeader() {
     return role() == Role.LEADER;
   }
@@ -152,8 +180,8 @@ public interface RaftStatus {
     /** The peer is recovering from its journal and does not take part in the group yet. */
     RECOVERING,
     /**
-     * The peer does not belong to a group yet. It is forming a group with the other founders, or
-     * waiting for a leader to add it.
+     * The peer does not belong to a group yet. It is bootstrapping a group with the other founding
+     * members, or waiting for a leader to add it.
      */
     JOINING,
     FOLLOWER,
@@ -174,17 +202,20 @@ public interface RaftStatus {
     /** The index of the next entry to send. */
     LogIndex nextIndex();
 
-    /** How the leader sends it. */
+    /** The mode in which the leader currently replicates to the follower. */
     State state();
 
-    /** How the leader replicates to the follower. */
+    /** The modes in which a leader replicates to a follower. */
     enum State {
       /**
        * The leader sends one message at a time, until it has found the last index at which the
        * follower's log matches its own.
        */
       PROBE,
-      /** The leader sends entries as fast as the in-flight window allows. */
+      /**
+       * The leader sends entries without waiting for each response, up to the limit on data in
+       * flight.
+       */
       REPLICATE,
       /**
        * The leader sends a snapshot, because it has discarded entries that the follower needs (§7).

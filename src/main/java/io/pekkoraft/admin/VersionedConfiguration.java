@@ -5,11 +5,12 @@ import io.pekkoraft.PeerId;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * A configuration together with its version. A snapshot stores the version as well, because the log
- * entry of the configuration is discarded when the log is compacted.
+ * A {@link Configuration} (the members of a Raft group) together with its version. A snapshot
+ * stores the version along with the configuration, because the log entry that contained the
+ * configuration is discarded when the log is compacted.
  *
- * @param version the log index from which the configuration applies; {@link LogIndex#ZERO} for the
- *     initial configuration
+ * @param version the log index from which the configuration applies, or {@link LogIndex#ZERO} for
+ *     the initial configuration
  */
 @ApiMayChange
 public record VersionedConfiguration(LogIndex version, Configuration configuration) {
@@ -22,8 +23,8 @@ public record VersionedConfiguration(LogIndex version, Configuration configurati
   }
 
   /**
-   * Creates an empty change that is based on this configuration. The leader refuses the change if
-   * its own configuration has another version.
+   * Creates an empty membership change that is based on this configuration. The leader rejects the
+   * change if its own configuration has a different version.
    */
   public MembershipChange change() {
     var none = PeerId.setOf();

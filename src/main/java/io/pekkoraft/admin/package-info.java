@@ -1,9 +1,9 @@
 /**
- * For monitoring and administration: the status of a peer and of a projection, events, problems,
- * and changes of the membership.
+ * The value types for monitoring and administration: the status of a peer (a member of a Raft
+ * group) and of a projection, monitoring events, problems, and membership changes.
  *
- * <p>These are values. {@code RaftGroup.admin()} returns those of a group, and {@code RaftStore}
- * those of the event store.
+ * <p>{@code RaftGroup.admin()} returns these values for a single Raft group, and {@code RaftStore}
+ * returns them for the event store.
  */
 @ApiMayChange
 @NullMarked

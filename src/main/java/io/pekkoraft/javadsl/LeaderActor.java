@@ -20,8 +20,9 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.Props;
 
 /**
- * The registration of an actor that runs while a peer of this node leads: see {@link
- * RaftGroup#spawnWhileLeader}. Thread-safe.
+ * The registration of an application actor that runs on this node only while a local peer is the
+ * leader of a Raft group. {@link RaftGroup#spawnWhileLeader} creates the registration, and {@link
+ * #stop} cancels it. This class is thread-safe.
  */
 public final class LeaderActor {
   private static final NameRule NAME = new NameRule("The name of a leader's actor", 128);
@@ -30,7 +31,10 @@ public final class LeaderActor {
   private final CompletableFuture<Done> stopped = new CompletableFuture<>();
   private final ActorRef<LeaderActorSupervisor.Message> supervisor;
 
-  /** The registrations of one actor system, each as {@code group/name}. */
+  /**
+   * The names that are currently registered in one actor system, each in the form {@code
+   * group/name}.
+   */
   private static final class Names implements Extension {
     private final Set<String> taken = ConcurrentHashMap.newKeySet();
     private final AtomicLong lastNumber = new AtomicLong();
@@ -70,10 +74,12 @@ public final class LeaderActor {
   }
 
   /**
-   * Stops the actor if it runs, and does not start it again. The peer goes on leading, so no other
-   * node starts the actor instead. May be called several times.
+   * Cancels the registration. The actor is stopped if it is running, and is not started again. The
+   * peer remains the leader, so no other node starts the actor in its place. This method may be
+   * called more than once.
    *
-   * @return completes when the actor has terminated; its name is then free again
+   * @return a future that completes when the actor has terminated. The actor's name can then be
+   *     registered again
    */
   public CompletionStage<Done> stop() {
     if (!stopped.isDone()) {

@@ -15,8 +15,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Creates the behavior of a single peer, for applications that spawn and supervise peers
- * themselves. {@link RaftGroup} spawns and supervises peers for the application.
+ * Creates the behavior of a single peer (one member of a Raft group), for applications that spawn
+ * and supervise peers themselves. Alternatively, {@link RaftGroup} spawns and supervises the peers
+ * for the application.
  *
  * <pre>{@code
  * var peers = PeerId.setOf("p1", "p2", "p3");
@@ -24,23 +25,25 @@ import org.apache.pekko.annotation.ApiMayChange;
  *     "p1", DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
  * }</pre>
  *
- * <p>The initial peers of a group are its founders. They are {@linkplain #create created} with the
- * same set of peers, and form the group once all of them are running. The set is then stored in
- * their journals. From then on, {@link ClientMessage.ChangeMembership} changes the members (§6).
- * Peers that are added later are created with {@link #join}.
+ * <p>The initial peers of a group are its founding members. They are all {@linkplain #create
+ * created} with the same set of peers, and bootstrap the group once all of them are running. The
+ * set is then stored in their journals. From then on, the members are changed with {@link
+ * ClientMessage.ChangeMembership} (§6). Peers that are added later are created with {@link #join}.
  */
 public final class Raft {
   private Raft() {}
 
   /**
-   * Creates one of the founders of a group, with the settings of the actor system. The peer stops
-   * when its journal fails; the parent actor decides whether to restart it. A restarted peer
-   * recovers from its journal. Spawn the peer on {@code pekko-raft.dispatcher}, so that application
-   * code that blocks the default dispatcher does not delay the peer.
+   * Creates the behavior of one of the founding members of a group, with the settings of the actor
+   * system.
    *
-   * @param group the name of the group; together with {@code id} it names the journal
-   * @param peers the ids of all founders, including {@code id}; every founder must be given the
-   *     same set. Peers with different sets do not form a group together
+   * <p>The peer stops when its journal fails, and the parent actor decides whether to restart it. A
+   * restarted peer recovers from its journal. Spawn the peer on {@code pekko-raft.dispatcher}, so
+   * that application code that blocks the default dispatcher does not delay the peer.
+   *
+   * @param group the name of the group. Together with {@code id}, it identifies the peer's journal
+   * @param peers the ids of all founding members, including {@code id}. Every founding member must
+   *     be given the same set. Peers with different sets do not form a group together
    * @param machine creates the state machine
    * @throws IllegalArgumentException if {@code peers} is empty or has more than {@link
    *     Configuration#MAX_PEERS} ids
@@ -56,7 +59,10 @@ public final class Raft {
                 group, id, founders, machine, PeerSettings.create(context.getSystem())));
   }
 
-  /** Like {@link #create(String, PeerId, Set, Supplier)}, with the given settings. */
+  /**
+   * Creates the behavior of a founding member like {@link #create(String, PeerId, Set, Supplier)},
+   * but with the given settings.
+   */
   @ApiMayChange
   public static Behavior<ClientMessage> create(
       String group,
@@ -70,11 +76,11 @@ public final class Raft {
   }
 
   /**
-   * Creates a peer that joins an existing group. The peer is passive until {@link
+   * Creates the behavior of a peer that joins an existing group. The peer is passive until {@link
    * ClientMessage.ChangeMembership} adds it to the group and the leader sends it the log. Once the
    * peer belongs to the group, it may be started with this method or with {@link #create}.
    *
-   * @param group the name of the group; together with {@code id} it names the journal
+   * @param group the name of the group. Together with {@code id}, it identifies the peer's journal
    * @param id an id that no other peer of the group has
    * @param machine creates the state machine
    */

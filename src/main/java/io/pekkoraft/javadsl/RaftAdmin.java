@@ -46,8 +46,9 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Administers a group: its members and leader, the status and snapshots of its peers, and the peers
- * that run in this actor system. {@link RaftGroup#admin} returns it. Thread-safe.
+ * Administers a Raft group. It changes the membership, transfers leadership, reports the status of
+ * the peers (the group's members), triggers snapshots, and starts and stops the peers that run in
+ * this actor system. Obtain an instance from {@link RaftGroup#admin}. This class is thread-safe.
  *
  * <pre>{@code
  * var admin = group.admin();
@@ -56,9 +57,9 @@ import org.jspecify.annotations.Nullable;
  *     .thenCompose(members -> admin.changeMembership(members.change().add("p4").remove("p1")));
  * }</pre>
  *
- * <p>The returned futures fail with a {@link RaftException}, whose type tells whether the request
- * may have taken effect. The names of settings, such as {@code client.timeout}, are relative to
- * {@code pekko-raft}.
+ * <p>If a request fails, the returned future fails with a {@link RaftException}, whose type
+ * indicates whether the request may have taken effect. The names of settings, such as {@code
+ * client.timeout}, are relative to {@code pekko-raft}.
  */
 @ApiMayChange
 public final class RaftAdmin {
@@ -71,13 +72,19 @@ public final class RaftAdmin {
   private final Optional<ActorRef<GroupGuardian.Message>> guardian;
   private final LeaderRouter router;
 
-  /** Whether the placement chooses the members. */
+  /**
+   * True for a machine group, which is a group that {@code ClusterRaft} runs. The library places
+   * the peers of such a group on cluster nodes, so the application cannot change its members.
+   */
   private final boolean isPlaced;
 
   private @Nullable CompletionStage<Done> stopped;
 
   /**
-   * @param guardian the parent actor of {@code ownPeers}; empty if there are none
+   * Creates the administration interface for a {@link RaftGroup}.
+   *
+   * @param guardian the parent actor of {@code ownPeers}, or empty if the {@link RaftGroup} has
+   *     spawned no peers
    */
   RaftAdmin(
       GroupPeers peers,
@@ -94,7 +101,7 @@ public final class RaftAdmin {
     this.router = router;
   }
 
-  /** The name of the group. */
+  /** Returns the name of the group. */
   public String name() {
     return peers.group();
   }
@@ -103,7 +110,10 @@ public final class RaftAdmin {
     return peers;
   }
 
-  /** How much longer requests wait for the group's first leader. */
+  /**
+   * Returns the remaining extra time that requests may wait, in addition to their timeout, for a
+   * newly started group to elect its first leader.
+   */
   Duration startTimeLeft() {
     return router.withStartTime(Duration.ZERO);
   }
@@ -124,15 +134,16 @@ public final class RaftAdmin {
 
   /**
    * Changes the members of the group (§6). Only one change can be in progress at a time. New voters
-   * first catch up with the log. New peers have to be running, see {@link #spawnPeer} and {@link
-   * RaftGroup#join}.
+   * first catch up with the log. New peers must already be running: see {@link #spawnPeer} and
+   * {@link RaftGroup#join}.
    *
    * @param change the change, based on the version that {@link #members()} returned
-   * @return the new configuration, when the whole change is committed. {@link
-   *     RaftException.ChangeRefused} tells why nothing has changed. After {@link
-   *     RaftException.OutcomeUnknown} the change may have taken effect or may still do so; check
-   *     {@link #members()}
-   * @throws IllegalStateException if this is a machine group, whose members the placement chooses
+   * @return a future that completes with the new configuration when the whole change is committed.
+   *     If it fails with {@link RaftException.ChangeRefused}, nothing has changed, and the
+   *     exception gives the reason. If it fails with {@link RaftException.OutcomeUnknown}, the
+   *     change may have taken effect or may still do so, so check {@link #members()}
+   * @throws IllegalStateException if this is a machine group (a group that {@code ClusterRaft}
+   *     runs), because the library chooses the members of such a group
    */
   public CompletionStage<VersionedConfiguration> changeMembership(MembershipChange change) {
     requireNonNull(change, "change must not be null");
@@ -142,8 +153,8 @@ public final class RaftAdmin {
   }
 
   /**
-   * The known peers of the group: those that the application passed to {@link RaftGroup}, and any
-   * others that this actor system has learned of.
+   * Returns the known peers of the group. These are the peers that the application passed to {@link
+   * RaftGroup}, and any other peers that this actor system has learned of.
    */
   public SortedSet<PeerId> peers() {
     return PeerId.sorted(peers.all());
@@ -152,25 +163,30 @@ public final class RaftAdmin {
   // Leadership.
 
   /**
-   * The status of the leader; empty if no leader answers. If several peers claim to lead, the one
-   * with the highest term is returned.
+   * Returns the status of the leader, or empty if no leader answers. If several peers consider
+   * themselves the leader, the status of the peer with the highest term is returned.
    */
   public CompletionStage<Optional<RaftStatus>> leader() {
     return status().thenApply(statuses -> GroupPeers.leaderAmong(statuses.values()));
   }
 
   /**
-   * Transfers leadership to a voter of the leader's choice (thesis §3.10).
+   * Transfers leadership to a voter that the leader chooses (thesis §3.10).
    *
-   * @return the successor, when it has won the election. {@link RaftException.ChangeRefused} tells
-   *     why leadership was not transferred. After {@link RaftException.OutcomeUnknown} another peer
-   *     may lead, or the successor may still win the election
+   * @return a future that completes with the id of the transfer target when that peer has won the
+   *     election. If it fails with {@link RaftException.ChangeRefused}, leadership was not
+   *     transferred, and the exception gives the reason. If it fails with {@link
+   *     RaftException.OutcomeUnknown}, another peer may have become the leader, or the transfer
+   *     target may still win the election
    */
   public CompletionStage<PeerId> transferLeadership() {
     return transferTo(Optional.empty());
   }
 
-  /** Transfers leadership to {@code successor}, as {@link #transferLeadership()} does. */
+  /**
+   * Transfers leadership to the peer {@code successor}. The result and the errors are the same as
+   * for {@link #transferLeadership()}.
+   */
   public CompletionStage<PeerId> transferLeadership(PeerId successor) {
     requireNonNull(successor, "successor must not be null");
     return transferTo(Optional.of(successor));
@@ -183,8 +199,8 @@ public final class RaftAdmin {
   // Status.
 
   /**
-   * The status of each peer. Peers that do not answer within {@code client.timeout} are missing
-   * from the map.
+   * Returns the status of each known peer. Peers that do not answer within {@code client.timeout}
+   * are missing from the map.
    */
   public CompletionStage<SortedMap<PeerId, RaftStatus>> status() {
     CompletionStage<SortedMap<PeerId, RaftStatus>> statuses =
@@ -201,16 +217,19 @@ public final class RaftAdmin {
     return statuses;
   }
 
-  /** The status of a peer; empty if it does not answer within {@code client.timeout}. */
+  /**
+   * Returns the status of a peer, or empty if the peer does not answer within {@code
+   * client.timeout}.
+   */
   public CompletionStage<Optional<RaftStatus>> status(PeerId peer) {
     requireNonNull(peer, "peer must not be null");
     return peers.status(peer, settings.client().timeout());
   }
 
   /**
-   * Explains why each peer makes no progress or only slow progress, as far as the peer itself can
-   * tell. If a peer does not run, or does not answer within {@code client.timeout}, its explanation
-   * reports that.
+   * Returns, for each known peer, an explanation of why the peer is making no progress or only slow
+   * progress, as far as the peer itself can determine. If a peer is not running, or does not answer
+   * within {@code client.timeout}, its explanation reports that.
    */
   public CompletionStage<SortedMap<PeerId, Explanation>> explain() {
     return ExplanationCollector.of(
@@ -227,14 +246,15 @@ public final class RaftAdmin {
 
   /**
    * Makes a peer take a snapshot of its state now, and discard log entries that the snapshot
-   * includes (§7). Peers do this automatically; call this method if you need a current snapshot,
+   * includes (§7). Peers do this automatically. Call this method if you need a current snapshot,
    * for example to shorten a restart.
    *
-   * @param timeout how long to wait for the snapshot. After a timeout the peer continues to write
+   * @param timeout how long to wait for the snapshot. After a timeout, the peer continues to write
    *     the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk
-   * @return the last entry that the snapshot includes, when the snapshot is on disk. {@link
-   *     RaftException.ChangeRefused} tells why no snapshot was taken; {@link
-   *     RaftException.OutcomeUnknown} means that the peer has not answered
+   * @return a future that completes when the snapshot is on disk, with the position of the last
+   *     entry that the snapshot includes. If it fails with {@link RaftException.ChangeRefused}, no
+   *     snapshot was taken, and the exception gives the reason. {@link
+   *     RaftException.OutcomeUnknown} means that the peer has not answered in time
    */
   public CompletionStage<LogPosition> takeSnapshot(PeerId peer, Duration timeout) {
     requireNonNull(peer, "peer must not be null");
@@ -244,17 +264,19 @@ public final class RaftAdmin {
 
   /**
    * Makes all peers skip a committed command that none of them can apply, for example because its
-   * handler overflows the stack. {@link #explain} reports the index of the command. The client that
-   * sent the command gets the error {@link RaftException.CommandFailed}, if it is still waiting.
+   * handler overflows the stack. {@link #explain} reports the index of such a command. If the
+   * client that sent the command is still waiting, it receives the error {@link
+   * RaftException.CommandFailed}.
    *
-   * <p>A peer that has applied the command may have acknowledged it. Therefore the command is
-   * skipped only if each voter confirms that it has not applied the command.
+   * <p>A peer that has applied the command may have acknowledged it to the client. The command is
+   * therefore skipped only if each voter confirms that it has not applied the command.
    *
    * @param index the log index of the command
-   * @param lost permanently lost voters, which need not confirm. If such a voter has applied the
-   *     command and replied to the client, that acknowledged write is lost
-   * @return the position of the log entry that skips the command, when this entry is committed.
-   *     {@link RaftException.ChangeRefused} tells why the command was not skipped
+   * @param lost the voters that are permanently lost, and so do not have to confirm. If such a
+   *     voter has applied the command and replied to the client, that acknowledged write is lost
+   * @return a future that completes with the position of the log entry that skips the command, when
+   *     that entry is committed. If it fails with {@link RaftException.ChangeRefused}, the command
+   *     was not skipped, and the exception gives the reason
    */
   public CompletionStage<LogPosition> skipEntry(LogIndex index, Set<PeerId> lost) {
     requireNonNull(index, "index must not be null");
@@ -304,12 +326,13 @@ public final class RaftAdmin {
   // Peers of this actor system.
 
   /**
-   * Spawns another peer in this actor system, in addition to those that {@link RaftGroup#spawn} has
-   * spawned. A new peer is passive until {@link #changeMembership} adds it to the group. A peer
+   * Spawns another peer in this actor system, in addition to the peers that {@link RaftGroup#spawn}
+   * has spawned. A new peer is passive until {@link #changeMembership} adds it to the group. A peer
    * that belonged to the group before recovers from its journal.
    *
-   * @return completes when the peer is running
-   * @throws IllegalStateException if the {@link RaftGroup} of this object has spawned no peers
+   * @return a future that completes when the peer is running
+   * @throws IllegalStateException if the {@link RaftGroup} that this object belongs to has spawned
+   *     no peers
    */
   public CompletionStage<Done> spawnPeer(PeerId peer) {
     requireNonNull(peer, "peer must not be null");
@@ -320,13 +343,14 @@ public final class RaftAdmin {
   }
 
   /**
-   * Stops a peer that {@link RaftGroup#spawn} or {@link #spawnPeer} has spawned. A leader first
-   * tries to transfer leadership, so that clients do not have to wait for an election timeout. The
-   * transfer may take up to 2 s.
+   * Stops a peer that {@link RaftGroup#spawn} or {@link #spawnPeer} has spawned. If the peer is the
+   * leader, it first tries to transfer leadership, so that clients do not have to wait for an
+   * election timeout. The transfer may take up to 2 s.
    *
-   * @return completes when the peer has stopped; fails if the stop takes longer than {@code
-   *     client.timeout}
-   * @throws IllegalStateException if the {@link RaftGroup} of this object has spawned no peers
+   * @return a future that completes when the peer has stopped, and fails if stopping takes longer
+   *     than {@code client.timeout}
+   * @throws IllegalStateException if the {@link RaftGroup} that this object belongs to has spawned
+   *     no peers
    * @throws IllegalArgumentException if that {@link RaftGroup} has not spawned {@code peer}
    */
   public CompletionStage<Done> stopPeer(PeerId peer) {
@@ -338,9 +362,10 @@ public final class RaftAdmin {
   /**
    * Starts a peer that was stopped, or that has failed and is waiting to be restarted.
    *
-   * @return completes when the peer has caught up with the leader; fails if this takes longer than
-   *     {@code client.timeout}
-   * @throws IllegalStateException if the {@link RaftGroup} of this object has spawned no peers
+   * @return a future that completes when the peer has caught up with the leader, and fails if this
+   *     takes longer than {@code client.timeout}
+   * @throws IllegalStateException if the {@link RaftGroup} that this object belongs to has spawned
+   *     no peers
    * @throws IllegalArgumentException if that {@link RaftGroup} has not spawned {@code peer}
    */
   public CompletionStage<Done> startPeer(PeerId peer) {
@@ -352,7 +377,10 @@ public final class RaftAdmin {
                     .whenCaughtUp());
   }
 
-  /** Stops a peer and starts it again, see {@link #stopPeer} and {@link #startPeer}. */
+  /**
+   * Stops a peer and starts it again. See {@link #stopPeer} and {@link #startPeer} for the details
+   * and the errors.
+   */
   public CompletionStage<Done> restartPeer(PeerId peer) {
     return stopPeer(peer).thenCompose(stopped -> startPeer(peer));
   }
@@ -424,7 +452,10 @@ public final class RaftAdmin {
             + " (pekko-raft.client.timeout), but may still do so.");
   }
 
-  /** See {@link RaftGroup#stop}. */
+  /**
+   * Stops all peers that this object or its group has spawned, for {@link RaftGroup#stop}. Repeated
+   * calls return the same future, unless the previous attempt has failed.
+   */
   synchronized CompletionStage<Done> stop() {
     if (stopped == null || stopped.toCompletableFuture().isCompletedExceptionally()) {
       RaftNode.find(peers.system())

@@ -32,27 +32,31 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that sends requests to a group and retries them safely. Each command takes effect at
- * most once, because the client uses a session of the group (thesis §6.3). The client finds the
- * leader, waits while there is none, limits the requests in flight, opens a session with its first
- * command, keeps the session alive, and opens a new session if the old one has expired.
+ * A client that sends requests to a Raft group and retries them safely. Each command takes effect
+ * at most once, because the client uses a session in which the group detects duplicates (thesis
+ * §6.3).
+ *
+ * <p>The client finds the leader, waits while the group has no leader, and limits the number of
+ * requests in flight. It opens a session with its first command, keeps the session alive, and opens
+ * a new session if the old one has expired.
  *
  * <pre>{@code
  * var client = RaftClient.start(counter);
  * client.propose(new Add(1)).whenComplete((sum, failure) -> client.close());
  * }</pre>
  *
- * <p>Commands take effect in the order of the calls of {@link #propose}, also if the caller does
- * not wait for the replies. A command that fails does not stop later ones. If its outcome is
- * unknown, it takes effect before all later commands of this client, or never.
+ * <p>Commands take effect in the order in which {@link #propose} is called, even if the caller does
+ * not wait for the replies. A command that fails does not prevent later commands from taking
+ * effect. If the outcome of a command is unknown, the command either takes effect before all later
+ * commands of this client, or never takes effect.
  *
- * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error tells
- * whether the command had no effect ({@link RaftException.NotLeader}, {@link
+ * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error
+ * indicates whether the command had no effect ({@link RaftException.NotLeader}, {@link
  * RaftException.Overloaded}) or may have taken effect ({@link RaftException.OutcomeUnknown}). The
  * client does not send the command again after such an error.
  *
- * <p>These guarantees hold only within one client: a new client does not know which commands the
- * previous one has sent.
+ * <p>These guarantees hold only within one client. A new client does not know which commands a
+ * previous client has sent.
  *
  * <p>The methods return futures and are thread-safe. {@link #create} provides the same client as an
  * actor.
@@ -66,7 +70,10 @@ public final class RaftClient {
   private final SubscriptionRegistry subscriptions;
   private final Duration timeout;
 
-  /** The end of the wait for the group's first leader, by the clock of {@link #registry}. */
+  /**
+   * The time until which requests may additionally wait for a newly started group to elect its
+   * first leader, in nanoseconds by the clock of {@link #registry}.
+   */
   private final long startDeadline;
 
   private final PeerRegistry registry;
@@ -84,13 +91,15 @@ public final class RaftClient {
     this.subscriptions = SubscriptionRegistry.get(system);
     this.registry = PeerRegistry.get(system);
     this.startDeadline = registry.nanoTime() + startTime.toNanos();
-    // Longer than the timeout of the client's actor, so that the actor's reply arrives first.
+    // Wait longer than the client's actor does, so that the actor's reply arrives before this
+    // timeout expires.
     this.timeout = settings.timeout().plus(settings.resendAfter());
   }
 
   /**
-   * Starts a client of {@code group}, wherever its peers run. The client has the actor system and
-   * the settings of {@code group}, and runs until it is closed.
+   * Starts a client for {@code group}, regardless of where the group's peers run. The client uses
+   * the actor system and the settings of {@code group}, and runs until it is {@linkplain #close
+   * closed}.
    */
   public static RaftClient start(RaftGroup group) {
     var behavior = create(group);
@@ -106,8 +115,8 @@ public final class RaftClient {
   }
 
   /**
-   * Creates the client as an actor that accepts {@link RaftClientRequest}s. When the actor is
-   * stopped, each pending request gets an error as its reply.
+   * Creates the behavior of a client actor that accepts {@link RaftClientRequest}s. When the actor
+   * is stopped, it replies to each pending request with an error.
    */
   @ApiMayChange
   public static Behavior<RaftClientRequest> create(RaftGroup group) {
@@ -127,11 +136,12 @@ public final class RaftClient {
   }
 
   /**
-   * Replicates a command. It takes effect at most once, even if it has to be sent several times,
-   * and never after a later command of this client.
+   * Replicates a command and applies it to the state machine. The command takes effect at most
+   * once, even if it has to be sent several times, and never after a later command of this client.
    *
-   * @return the result of the state machine, when the command is applied. Fails like {@link
-   *     RaftGroup#propose}, or with an {@link IllegalStateException} if the client is closed
+   * @return a future that completes with the result of the state machine when the command has been
+   *     applied. It fails with the same errors as {@link RaftGroup#propose}, or with an {@link
+   *     IllegalStateException} if the client is closed
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     Objects.requireNonNull(command, "command must not be null");
@@ -143,17 +153,17 @@ public final class RaftClient {
   }
 
   /**
-   * Answers a query from a state that includes every write acknowledged before this call
-   * (linearizable).
+   * Runs a linearizable query. The query sees a state that includes every write that was
+   * acknowledged before this call.
    *
-   * @return the result of the query. Fails with a {@link RaftException}, or with an {@link
-   *     IllegalStateException} if the client is closed
+   * @return a future with the result of the query. It fails with a {@link RaftException}, or with
+   *     an {@link IllegalStateException} if the client is closed
    */
   public <Result> CompletionStage<Result> read(Query<Result> query) {
     return read(query, ReadConsistency.linearizable());
   }
 
-  /** Like {@link #read(Query)}, with the given consistency. */
+  /** Runs a query like {@link #read(Query)}, but with the given consistency. */
   public <Result> CompletionStage<Result> read(Query<Result> query, ReadConsistency consistency) {
     Objects.requireNonNull(query, "query must not be null");
     Objects.requireNonNull(consistency, "consistency must not be null");
@@ -205,15 +215,17 @@ public final class RaftClient {
 
   /**
    * Closes the client. Further requests fail with an {@link IllegalStateException}. The client
-   * waits for the replies to requests in flight, closes its session and stops.
+   * waits for the replies to the requests in flight, closes its session, and stops.
    *
-   * @return completes when the client has stopped, at the latest after twice the sum of {@code
-   *     pekko-raft.client.timeout} and 1 s, and what is left of the 30 s for the group's start
+   * @return a future that completes when the client has stopped. It completes at the latest after
+   *     twice the sum of {@code pekko-raft.client.timeout} and 1 s. For a group that has just been
+   *     started, add the remainder of the 30 s that the group is given to elect its first leader
    */
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();
     if (closeResult.compareAndSet(null, newCloseResult)) {
-      // The request follows the commands that wait for a subscription.
+      // Send the close request through the same queue as commands, so that it does not overtake
+      // commands that are waiting for a subscription to open.
       subscriptions
           .whenOpen(
               group,

@@ -56,18 +56,19 @@ import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * A Raft group whose peers run in this actor system or on other nodes. Commands and queries are
- * sent through this class; {@link #admin} provides membership changes, leadership transfers and
- * status. Thread-safe.
+ * A handle to a Raft group (one Raft cluster) that replicates an application's state machine. The
+ * group's members, called peers, run in this actor system or on other nodes. Use this class to
+ * spawn the peers, and to send commands and queries. {@link #admin} provides membership changes,
+ * leadership transfers and status. This class is thread-safe.
  *
  * <pre>{@code
  * var counter = RaftGroup.spawn(system, "counter", PeerId.setOf("p1", "p2", "p3"), Counter::new);
  * CompletionStage<Long> sum = counter.propose(new Add(1)).thenCompose(added -> counter.read(new Get()));
  * }</pre>
  *
- * <p>Requests fail with a {@link RaftException}, whose type tells whether they may have taken
- * effect. This class does not repeat a command that may have taken effect; {@link RaftClient} does
- * so safely.
+ * <p>If a request fails, the returned future fails with a {@link RaftException}, whose type
+ * indicates whether the request may have taken effect. This class does not retry a command that may
+ * have taken effect. Use a {@link RaftClient} to retry such commands safely.
  */
 public final class RaftGroup {
   private static final AtomicLong ACTOR_COUNTER = new AtomicLong();
@@ -77,10 +78,15 @@ public final class RaftGroup {
   private final boolean hasDirectCallbacks;
   private final SubscriptionRegistry subscriptions;
 
-  /** Those that {@link #spawnWhileLeader} has registered, until they are stopped. */
+  /**
+   * The registrations that {@link #spawnWhileLeader} has created and that have not been stopped
+   * yet.
+   */
   private final Set<LeaderActor> leaderActors;
 
   /**
+   * Creates the handle to a group whose members the application manages itself.
+   *
    * @param peers the known peers of the group, on all nodes
    * @param ownPeers the peers that {@code guardian}, their parent actor, has spawned in this actor
    *     system
@@ -127,15 +133,16 @@ public final class RaftGroup {
    * backoff, and then recovers from its journal. A peer that has detected a violation of Raft's
    * safety guarantees is not restarted automatically.
    *
-   * @param name the name of the group; together with a peer's id it names the peer's journal. Names
-   *     such as {@code events-0} are reserved
+   * @param name the name of the group. Together with a peer's id, it identifies the peer's journal.
+   *     Names such as {@code events-0} are reserved for the library's own groups
    * @param peers the ids of the peers
    * @param machine creates the state machine of each peer
    * @throws IllegalArgumentException if a name or a setting is invalid, or the machine's state
    *     cannot be restored from a snapshot
-   * @throws IllegalStateException if one of the peers is running already, or a {@linkplain #delete
+   * @throws IllegalStateException if one of the peers is already running, or a {@linkplain #delete
    *     deletion} of the group has not finished
-   * @throws RuntimeException if the embedded journal cannot be opened
+   * @throws RuntimeException if the embedded journal, in which the peers store their Raft state,
+   *     cannot be opened
    */
   public static RaftGroup spawn(
       ActorSystem<?> system,
@@ -145,7 +152,10 @@ public final class RaftGroup {
     return spawn(system, name, peers, machine, RaftSettings.create(system));
   }
 
-  /** Like {@link #spawn(ActorSystem, String, Set, Supplier)}, with the given settings. */
+  /**
+   * Spawns all peers of a group like {@link #spawn(ActorSystem, String, Set, Supplier)}, but with
+   * the given settings.
+   */
   public static RaftGroup spawn(
       ActorSystem<?> system,
       String name,
@@ -162,19 +172,20 @@ public final class RaftGroup {
    * Spawns one peer of a group in this actor system. The other peers run on other nodes and are
    * spawned there in the same way. The nodes may start in any order.
    *
-   * @param name the name of the group; together with a peer's id it names the peer's journal. Names
-   *     such as {@code events-0} are reserved
+   * @param name the name of the group. Together with a peer's id, it identifies the peer's journal.
+   *     Names such as {@code events-0} are reserved for the library's own groups
    * @param self the peer that runs on this node
-   * @param nodes the node address of each founder (initial peer) of the group; every node must be
-   *     given the same map
+   * @param nodes the node address of each founding member (initial peer) of the group. Every node
+   *     must be given the same map
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
-   *     the founders or belongs to another node, the actor system has no remoting, the data
+   *     the founding members or belongs to another node, the actor system has no remoting, the data
    *     directory belongs to another peer of the group, or the machine's state cannot be restored
    *     from a snapshot
-   * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
+   * @throws IllegalStateException if the peer is already running, or a {@linkplain #delete
    *     deletion} of the group has not finished
-   * @throws RuntimeException if the embedded journal cannot be opened
+   * @throws RuntimeException if the embedded journal, in which the peer stores its Raft state,
+   *     cannot be opened
    */
   public static RaftGroup spawn(
       ActorSystem<?> system,
@@ -243,9 +254,9 @@ public final class RaftGroup {
   }
 
   /**
-   * Registers the nodes of the peers, after checking that this node and its data directory belong
-   * to {@code self}, and that {@code self} can be spawned. The checks come first, so that a refused
-   * call does not replace the nodes of a running group.
+   * Registers the node addresses of the peers, after checking that this node and its data directory
+   * belong to {@code self}, and that {@code self} can be spawned. The checks come first, so that a
+   * rejected call does not replace the addresses of a running group.
    */
   private static void registerNodes(
       ActorSystem<?> system,
@@ -293,9 +304,13 @@ public final class RaftGroup {
   }
 
   /**
+   * Spawns the given peers under a new parent actor that supervises them, and returns the handle to
+   * their group.
+   *
    * @param peers the known peers of the group, on all nodes
-   * @param ownPeers the peers to spawn in this actor system, checked by {@link #requireCanSpawn}
-   * @param founders the initial configuration of the group; {@link Configuration#NONE} if {@code
+   * @param ownPeers the peers to spawn in this actor system, which {@link #requireCanSpawn} has
+   *     already checked
+   * @param founders the initial configuration of the group, or {@link Configuration#NONE} if {@code
    *     ownPeers} join an existing group
    */
   private static RaftGroup spawn(
@@ -312,15 +327,16 @@ public final class RaftGroup {
     var guardian =
         system.systemActorOf(
             GroupGuardian.create(name, ownPeers, founders, machine, settings.values()),
-            // The number makes the name unique: a stopped actor's name is not available at once.
+            // Append a number to make the name unique, because the name of a stopped actor cannot
+            // be reused immediately.
             "raft-" + name + "-" + ACTOR_COUNTER.incrementAndGet(),
             RaftDispatchers.PEERS);
     return new RaftGroup(peers, ownPeers, settings, Optional.of(guardian));
   }
 
   /**
-   * Provides access to a group whose peers were spawned individually in {@code system}, with {@link
-   * Raft#create}.
+   * Returns a handle to a group whose peers the application has spawned individually in {@code
+   * system}, with {@link Raft#create}.
    *
    * @param name the name of the group
    * @param peers the ids of the peers
@@ -330,7 +346,10 @@ public final class RaftGroup {
     return of(system, name, peers, RaftSettings.create(system));
   }
 
-  /** Like {@link #of(ActorSystem, String, Set)}, with the given settings. */
+  /**
+   * Returns a handle to a group like {@link #of(ActorSystem, String, Set)}, but with the given
+   * settings.
+   */
   public static RaftGroup of(
       ActorSystem<?> system, String name, Set<PeerId> peers, RaftSettings settings) {
     requireNonNull(system, "system must not be null");
@@ -344,12 +363,13 @@ public final class RaftGroup {
   }
 
   /**
-   * Provides access to a group whose peers run on other nodes. It spawns no peer. Other nodes
+   * Returns a handle to a group whose peers run on other nodes. No peer is spawned. The other nodes
    * answer this node only if they know its address, or if their setting {@code
    * pekko-raft.node.accept-newcomers} is on.
    *
    * @param nodes the node address of each peer of the group. This node learns the addresses of
-   *     later members from those that it knows, as long as one of them answers
+   *     members that are added later from the members that it already knows, as long as one of
+   *     those answers
    * @throws IllegalArgumentException if {@code nodes} is empty
    */
   public static RaftGroup of(
@@ -362,9 +382,9 @@ public final class RaftGroup {
   }
 
   /**
-   * Provides access to a group whose peers are found by the {@code PeerLocator} that this node uses
-   * for the group. The set of peers may change at any time. The library's other packages call this
-   * method through {@code InternalGroups}.
+   * Returns a handle to a group whose peers are found by the {@code PeerLocator} that this node
+   * uses for the group. The set of peers may change at any time. The library's other packages call
+   * this method through {@code InternalGroups}.
    */
   private static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
     requireNonNull(system, "system must not be null");
@@ -375,10 +395,12 @@ public final class RaftGroup {
   }
 
   /**
-   * Provides the application's access to a machine group, whose members the placement chooses. The
-   * library's other packages call this method through {@code InternalGroups}.
+   * Returns the application's handle to a machine group, which is a group whose peers the library
+   * places on cluster nodes (see {@code ClusterRaft}). The library's other packages call this
+   * method through {@code InternalGroups}.
    *
-   * @param whyClosed why the group must get no requests now; called for each request
+   * @param whyClosed returns the reason why requests to the group must be rejected now, or empty if
+   *     they are allowed. It is called for each request
    */
   private static RaftGroup placed(
       ActorSystem<?> system,
@@ -394,8 +416,8 @@ public final class RaftGroup {
   }
 
   /**
-   * A view of this group for callers whose callbacks never block, such as {@code
-   * ActorContext.pipeToSelf}. The futures that the view returns may be completed on a peer's
+   * Returns a handle to the same group for callers whose callbacks never block, such as {@code
+   * ActorContext.pipeToSelf}. The futures that the new handle returns may be completed on a peer's
    * thread, which saves a thread switch to {@code pekko-raft.client-dispatcher}. A callback that
    * blocks could therefore stall peers.
    */
@@ -414,16 +436,25 @@ public final class RaftGroup {
   }
 
   /**
-   * Replicates a command. It takes effect after all commands that had succeeded before this call.
-   * Commands that are in flight at the same time may take effect in any order, for example after a
-   * change of leader; a {@link RaftClient} keeps their order.
+   * Replicates a command and applies it to the state machine. The command takes effect after all
+   * commands that had succeeded before this call. Commands that are in flight at the same time may
+   * take effect in any order, for example after a change of leader. Use a {@link RaftClient} to
+   * preserve their order.
    *
-   * @return the result of the state machine, when the leader has applied the command. Fails without
-   *     effect with {@link RaftException.NotLeader} if no leader is found within {@code
-   *     pekko-raft.client.timeout}, or with {@link RaftException.Overloaded}, {@link
-   *     RaftException.CommandRefused} or {@link RaftException.CommandFailed}. After {@link
-   *     RaftException.OutcomeUnknown} the command may take effect, and after {@link
-   *     RaftException.ResultLost} it has
+   * <p>The type of a failure indicates whether the command has taken effect:
+   *
+   * <ul>
+   *   <li>The command had no effect after {@link RaftException.NotLeader} (no leader was found
+   *       within {@code pekko-raft.client.timeout}), {@link RaftException.Overloaded}, {@link
+   *       RaftException.CommandRefused} or {@link RaftException.CommandFailed}.
+   *   <li>After {@link RaftException.OutcomeUnknown}, the command may have taken effect or may
+   *       still do so.
+   *   <li>After {@link RaftException.ResultLost}, the command has taken effect, but its result is
+   *       not available.
+   * </ul>
+   *
+   * @return a future that completes with the result of the state machine when the leader has
+   *     applied the command
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     requireNonNull(command, "command must not be null");
@@ -432,22 +463,25 @@ public final class RaftGroup {
   }
 
   /**
-   * Answers a query from a state that includes every write acknowledged before this call
-   * (linearizable).
+   * Runs a linearizable query. The query sees a state that includes every write that was
+   * acknowledged before this call. It is always safe to retry a query.
    *
-   * @return the result of the query. Fails with {@link RaftException.CommandFailed} if the handler
-   *     throws, and with another {@link RaftException} if the query is refused or has no answer
-   *     within {@code pekko-raft.client.timeout}. A query may always be repeated
+   * @return a future with the result of the query. It fails with {@link
+   *     RaftException.CommandFailed} if the query handler throws, and with another {@link
+   *     RaftException} if the query is rejected or is not answered within {@code
+   *     pekko-raft.client.timeout}
    */
   public <Result> CompletionStage<Result> read(Query<Result> query) {
     return read(query, ReadConsistency.linearizable());
   }
 
   /**
-   * Answers a query with the given consistency. A read that any peer can answer goes to a peer in
-   * this actor system, and to the other peers if there is none or it can't answer.
+   * Runs a query with the given consistency. If the consistency allows any peer to answer, the
+   * query is sent to a peer in this actor system first. It is sent to the other peers if there is
+   * no local peer or the local peer cannot answer.
    *
-   * @return the result of the query. Fails like {@link #read(Query)}
+   * @return a future with the result of the query. It fails with the same errors as {@link
+   *     #read(Query)}
    */
   public <Result> CompletionStage<Result> read(Query<Result> query, ReadConsistency consistency) {
     requireNonNull(query, "query must not be null");
@@ -459,8 +493,10 @@ public final class RaftGroup {
   }
 
   /**
-   * Like {@link #read(Query)}, and also returns the log index of the state. A subscription after
-   * that index has exactly the values of the commands that the result does not include.
+   * Runs a linearizable query like {@link #read(Query)}, and also returns the log index of the
+   * state that the query saw. If you {@linkplain #subscribe(Class, LogIndex) subscribe} after that
+   * index, you receive the published values of exactly those commands that the result does not
+   * reflect.
    */
   public <Result> CompletionStage<IndexedResult<Result>> readWithIndex(Query<Result> query) {
     requireNonNull(query, "query must not be null");
@@ -470,21 +506,25 @@ public final class RaftGroup {
   }
 
   /**
-   * The values that commands publish after the log index {@code after}, each once and in log order.
-   * Each run of the source is a subscription of its own. It goes on across elections, restarts and
-   * membership changes until it is cancelled, and fetches values only while it has demand.
+   * Returns a source of the values that the state machine publishes while it applies the commands
+   * after the log index {@code after}. Each value is delivered once, in log order. Each
+   * materialization of the source is a separate subscription. A subscription continues across
+   * elections, restarts and membership changes until it is canceled, and fetches values only while
+   * there is demand.
    *
    * <pre>{@code
    * Source.completionStage(group.readWithIndex(new GetPrices()))
    *     .flatMapConcat(prices -> group.subscribe(PriceChanged.class, prices.index()));
    * }</pre>
    *
-   * <p>The stream never skips a value. It fails instead, with a {@link
-   * RaftException.SubscriptionFailed} whose reason tells how to go on. {@code
-   * pekko-raft.notifications.buffer-size} limits how far a subscriber may be behind.
+   * <p>The stream never skips a value. If it cannot deliver a value, it fails with a {@link
+   * RaftException.SubscriptionFailed}, whose reason indicates how to continue. The setting {@code
+   * pekko-raft.notifications.buffer-size} limits how far a subscriber may fall behind.
    *
-   * @param type selects the values that are instances of it; {@code Object.class} for all
-   * @param after the index of a {@link Notification}, or that of {@link #readWithIndex}
+   * @param type only values that are instances of this class are delivered. Pass {@code
+   *     Object.class} for all values
+   * @param after the index of the last {@link Notification} that was processed, or the index that
+   *     {@link #readWithIndex} returned
    */
   public <T> Source<Notification<T>, NotUsed> subscribe(Class<T> type, LogIndex after) {
     requireNonNull(after, "after must not be null");
@@ -493,17 +533,21 @@ public final class RaftGroup {
   }
 
   /**
-   * Like {@link #subscribe(Class, LogIndex)}, from now on. When the stream is run, it reads the
-   * group's current index, within {@code pekko-raft.client.timeout}, and subscribes after it. So it
-   * gets no value of a command that was acknowledged before {@code run}, and all values of
+   * Returns a source of published values like {@link #subscribe(Class, LogIndex)}, but starting at
+   * the current log index. When the stream is run, it reads the group's current index, within
+   * {@code pekko-raft.client.timeout}, and subscribes after that index.
+   *
+   * <p>The stream therefore delivers no values of commands that were acknowledged before {@code
+   * run} was called. It delivers all values of the following commands:
    *
    * <ul>
-   *   <li>the commands that this actor system passes to {@link #propose} or {@link
-   *       RaftClient#propose} after {@code run} has returned, which wait for that read;
-   *   <li>any command of any node that is proposed after the materialized value has completed.
+   *   <li>Commands that this actor system passes to {@link #propose} or {@link RaftClient#propose}
+   *       after {@code run} has returned. These commands are delayed until the index has been read.
+   *   <li>Commands that any node proposes after the materialized value has completed.
    * </ul>
    *
-   * @return a source whose materialized value is the index after which the subscription counts
+   * @return a source whose materialized value completes with the log index after which the
+   *     subscription starts
    */
   public <T> Source<Notification<T>, CompletionStage<LogIndex>> subscribe(Class<T> type) {
     return notifications(type, Optional.empty());
@@ -523,25 +567,32 @@ public final class RaftGroup {
   }
 
   /**
-   * Runs an actor in this actor system whenever a peer of the group leads here. Call it on each
-   * node that may run a peer, at any time. The actor starts when the leader has applied all that
-   * earlier leaders have committed. It is stopped when the peer steps down, fails, stops or can't
-   * apply an entry. It runs on Pekko's default dispatcher.
+   * Runs an actor in this actor system whenever a local peer is the leader of the group. Call this
+   * method on each node that may run a peer. It can be called at any time.
    *
-   * <p>An actor that fails is restarted after a backoff of 0.2 to 2 s. After five failures in a
-   * row, the status has a problem that names the actor, and leadership moves to another node. An
-   * actor that stops itself is started again when the peer is next elected. On one node, an actor
-   * starts only after the previous one has terminated. <b>On different nodes, two can overlap</b>:
-   * a leader that is cut off takes an election timeout to notice that, and a paused process takes
-   * as long as its pause. So pass the term along with each write to another system, which must
-   * refuse a lower term than it has seen.
+   * <p>The actor starts when the leader has applied all entries that earlier leaders have
+   * committed. It is stopped when the peer steps down, fails, stops, or cannot apply an entry. It
+   * runs on Pekko's default dispatcher.
+   *
+   * <p>If the actor fails, it is restarted after a backoff of 0.2 to 2 s. After five consecutive
+   * failures, the peer's status reports a problem that names the actor, and the peer tries to
+   * transfer leadership to another node. An actor that stops itself is started again the next time
+   * the peer is elected.
+   *
+   * <p>On one node, a new instance of the actor starts only after the previous instance has
+   * terminated. <b>Instances on different nodes can overlap</b>, because a partitioned leader needs
+   * an election timeout to notice the partition, and a paused process notices nothing until its
+   * pause is over. Therefore, pass the term along with each write to an external system, and make
+   * that system reject any term that is lower than the highest term that it has seen.
    *
    * @param name the actor's name: 1 to 128 ASCII letters, digits, {@code .}, {@code -} or {@code _}
-   * @param behavior creates the actor's behavior for a term, which is its fencing token: a later
-   *     leader always has a higher term
-   * @return ends the registration, as {@link #stop} also does
+   * @param behavior creates the actor's behavior for a given term. The term serves as a fencing
+   *     token, because a later leader always has a higher term
+   * @return the registration, which can be canceled with {@link LeaderActor#stop}. {@link #stop}
+   *     also cancels it
    * @throws IllegalArgumentException if the name is invalid
-   * @throws IllegalStateException if this actor system has registered the name for this group
+   * @throws IllegalStateException if the name is already registered for this group in this actor
+   *     system
    */
   public LeaderActor spawnWhileLeader(String name, Function<Term, Behavior<?>> behavior) {
     requireNonNull(name, "name must not be null");
@@ -553,26 +604,30 @@ public final class RaftGroup {
   }
 
   /**
-   * The monotonic clock of this node, in nanoseconds from an arbitrary origin. It is {@link
-   * System#nanoTime}, except in a test with {@code ManualTime} or in the simulator. Use it for a
-   * deadline that must agree with a timer of the group, such as the end of a lock.
+   * Returns the time of this node's monotonic clock, in nanoseconds from an arbitrary origin. The
+   * value is that of {@link System#nanoTime}, except in a test with {@code ManualTime} or in the
+   * simulator. Use it for a deadline that must agree with a timer of the group, such as the expiry
+   * of a lock.
    */
   public long nanoTime() {
     return PeerRegistry.get(admin.groupPeers().system()).nanoTime();
   }
 
-  /** The administration of this group: membership, leadership, status and snapshots. */
+  /**
+   * Returns the interface for administering this group: membership, leadership, status and
+   * snapshots.
+   */
   @ApiMayChange
   public RaftAdmin admin() {
     return admin;
   }
 
   /**
-   * Stops all peers and {@linkplain #spawnWhileLeader leader's actors} that this object has
-   * spawned. If the group has other peers, leaders first try to transfer leadership.
+   * Stops all peers that this object has spawned, and all actors that it has registered with {@link
+   * #spawnWhileLeader}. If the group has other peers, a leader first tries to transfer leadership.
    *
-   * @return completes when all of them have stopped; fails with {@link
-   *     RaftException.OutcomeUnknown} if the peers do not stop within {@code
+   * @return a future that completes when all these peers and actors have stopped. It fails with
+   *     {@link RaftException.OutcomeUnknown} if the peers do not stop within {@code
    *     pekko-raft.client.timeout}, in which case this method can be called again
    */
   public CompletionStage<Done> stop() {
@@ -583,25 +638,28 @@ public final class RaftGroup {
   }
 
   /**
-   * {@linkplain #stop Stops} this object's peers, and <b>deletes all data that this node has of the
-   * group</b>: the journals and snapshots of its peers, also of those that were removed earlier.
-   * Their disk space is returned, and the next group with this name begins empty, with higher terms
-   * and indexes than this one has had. For a group that is not running, call this method on {@link
-   * #of(ActorSystem, String, Set)}.
+   * {@linkplain #stop Stops} the peers that this object has spawned, and <b>deletes all of the
+   * group's data on this node</b>. This includes the journals and snapshots of all its local peers,
+   * even of peers that were removed from the group earlier. Their disk space is freed. The next
+   * group with the same name starts empty, with higher terms and log indexes than the deleted group
+   * had. To delete a group that is not running, call this method on the handle that {@link
+   * #of(ActorSystem, String, Set)} returns.
    *
-   * <p>If the group runs on several nodes, call this method on each. Until a majority of the voters
-   * is deleted, the others continue the group. A new group with the same founders forms when all of
-   * them have deleted the old one, in any order, and never gets any of its data.
+   * <p>If the group runs on several nodes, call this method on each node. Until a majority of the
+   * voters has been deleted, the remaining voters keep the group running. A new group with the same
+   * founding members forms only when all of them have deleted the old group, which they may do in
+   * any order. The new group never receives any data of the old group.
    *
-   * <p>After a failure or a crash, call this method again. The group can't be spawned on this node
+   * <p>After a failure or a crash, call this method again. The group cannot be spawned on this node
    * while its deletion is unfinished.
    *
-   * @return completes when the deletion is durable, also if there was no data. Fails like {@link
-   *     #stop}, or with {@link RaftException.ChangeRefused}: with the reason {@code IN_PROGRESS} if
-   *     other peers of the group or another deletion run in this actor system, and {@code FAILED}
-   *     if the journal or the disk has failed
-   * @throws IllegalArgumentException if this is a group of the event store or a machine group,
-   *     which {@code ClusterRaft.delete} deletes
+   * @return a future that completes when the deletion is durable, even if there was no data. It
+   *     fails with the same errors as {@link #stop}, or with {@link RaftException.ChangeRefused}.
+   *     The reason is {@code IN_PROGRESS} if other peers of the group or another deletion are
+   *     running in this actor system, and {@code FAILED} if the journal or the disk has failed
+   * @throws IllegalArgumentException if this is a group of the event store, or a group that {@code
+   *     ClusterRaft} runs. Use {@code ClusterRaft.delete} to delete a group that {@code
+   *     ClusterRaft} runs
    */
   public CompletionStage<Done> delete() {
     var deletion = new GroupDeletion(admin.groupPeers(), admin.settings());

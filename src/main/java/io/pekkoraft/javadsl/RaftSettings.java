@@ -6,8 +6,9 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The checked settings of a group's peers and clients. {@code reference.conf} gives the meaning,
- * unit and range of each under {@code pekko-raft}. Immutable.
+ * The validated settings for the peers (members) and clients of a Raft group. The section {@code
+ * pekko-raft} of {@code reference.conf} documents the meaning, unit and range of each setting. This
+ * class is immutable.
  *
  * <pre>{@code
  * var settings = RaftSettings.create(system, ConfigFactory.parseString("client.timeout = 1 minute"));
@@ -32,9 +33,9 @@ public final class RaftSettings {
   }
 
   /**
-   * Reads the settings of an actor system, with other values for some of them.
+   * Reads the settings of an actor system, and overrides some of them.
    *
-   * @param overrides settings without the prefix {@code pekko-raft}
+   * @param overrides the settings to override, with keys that omit the prefix {@code pekko-raft}
    * @throws IllegalArgumentException if a key is unknown or a value is out of range; the message
    *     names the setting
    * @throws ConfigException if a value has the wrong type
@@ -54,7 +55,7 @@ public final class RaftSettings {
     return new RaftSettings(PeerSettings.create(config));
   }
 
-  /** All settings, without the prefix {@code pekko-raft}. */
+  /** Returns all settings, with keys that omit the prefix {@code pekko-raft}. */
   public Config config() {
     return values.config();
   }

@@ -1,7 +1,12 @@
 /**
- * For an application that replicates its own {@code StateMachine}. {@code RaftGroup} spawns a group
- * and sends requests to it, and {@code RaftAdmin} administers the group. {@code RaftClient} retries
- * commands safely in a session (thesis §6.3). {@code Raft} creates the behavior of a single peer.
+ * The API for applications that replicate their own {@code StateMachine} with Raft. A
+ * <em>group</em> is one Raft cluster, and a <em>peer</em> is one member of a group, which runs as
+ * an actor.
+ *
+ * <p>{@code RaftGroup} spawns a group and sends requests to it, and {@code RaftAdmin} administers
+ * the group. {@code RaftClient} uses a client session to retry commands safely (thesis §6.3).
+ * {@code Raft} creates the behavior of a single peer, for applications that supervise their peers
+ * themselves.
  */
 @NullMarked
 package io.pekkoraft.javadsl;

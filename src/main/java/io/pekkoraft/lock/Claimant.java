@@ -25,23 +25,33 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actor of one claim. It {@linkplain #waiting waits} for the lock, {@linkplain #holding holds}
- * it, and {@linkplain #releasing releases} it. A waiter renews its claim as a holder does, and the
- * reply also tells it of a grant whose notification it has missed.
+ * The client-side actor that acquires, renews and releases a lock for one caller. {@link
+ * LockClient} spawns one such actor for each <em>claim</em>, which is one caller's request for a
+ * lock. The Raft group that stores the locks removes a claim that is not renewed within its time to
+ * live.
  *
- * <p>The {@link CommandSender} and its {@code RaftClient} repeat a command through elections, and
- * keep the order of a claim's commands. So an {@code Acquire} never takes effect after the {@code
- * Release} that cancels it.
+ * <p>The actor {@linkplain #waiting waits} for the lock, {@linkplain #holding holds} it, and
+ * finally {@linkplain #releasing releases} it. A waiting claim is renewed just like a claim that
+ * holds the lock. A waiter normally learns of its grant from a notification. If the notification is
+ * lost, the reply to the next renewal reports the grant.
+ *
+ * <p>The {@link CommandSender} and its {@code RaftClient} retry a command across elections, and
+ * preserve the order of a claim's commands. An {@code Acquire} therefore never takes effect after
+ * the {@code Release} that cancels it.
  */
 final class Claimant {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   /**
-   * What the claims of one client share.
+   * The dependencies that all claims of one lock client share.
    *
-   * @param callbacks completes the application's futures, whose callbacks may block
-   * @param losses completes {@link HeldLock#lost}, and has a thread for each callback that blocks
-   * @param clientTimeout how long a claim that may not wait can be queued in the sender
+   * @param clock the monotonic clock, in nanoseconds
+   * @param callbacks the executor that completes the application's futures, whose callbacks may
+   *     block
+   * @param losses the executor that completes {@link HeldLock#lost}. It provides a separate thread
+   *     for each callback that blocks
+   * @param clientTimeout how long the command of a {@code tryAcquire} call may stay in the sender's
+   *     queue
    */
   record Environment(
       ActorRef<CommandSender.Message> sender,
@@ -51,10 +61,12 @@ final class Claimant {
       Duration clientTimeout) {}
 
   /**
-   * One call of the application.
+   * One request of the application for a lock.
    *
-   * @param result gets the lock, or is empty if the lock is busy and the claim may not wait. If the
-   *     application cancels it, the claim is withdrawn
+   * @param mayWait true if the caller joins the lock's queue when the lock is not free
+   * @param timeout the maximum time to wait for the lock, or empty for no limit
+   * @param result completed with the lock, or with an empty value if the lock is busy and {@code
+   *     mayWait} is false. If the application cancels this future, the claim is withdrawn
    */
   record Request(
       String lock,
@@ -68,21 +80,36 @@ final class Claimant {
   record Notified(Report report) implements Message {}
 
   enum Signal implements Message {
-    /** A notification may have been missed. */
+    /**
+     * A notification of the grant may have been missed, so a waiting claim must ask the group for
+     * its status again.
+     */
     REFRESH,
-    /** The node is shutting down, so the claim no longer waits behind another one. */
+    /**
+     * The node is shutting down, so the claim must stop waiting if it is queued behind another
+     * claim.
+     */
     LEAVE_QUEUE,
     CLOSE,
     RELEASE,
-    /** The holder stops renewing, and lets the lock expire. */
+    /** The holder must stop renewing the lock, and let it expire instead of releasing it. */
     ABANDON,
     /** A renewal or a retry is due. */
     SEND,
-    /** A waiter's timeout has passed, or a holder's validity. */
+    /**
+     * For a waiter, the caller's timeout has expired. For a holder, the period in which it may rely
+     * on the lock has elapsed without a confirmed renewal.
+     */
     DEADLINE,
-    /** A claim that may not wait has had no reply within the client's timeout. */
+    /**
+     * A {@code tryAcquire} call has received no reply within {@code pekko-raft.client.timeout}, so
+     * its command must be dropped if it is still queued.
+     */
     NO_REPLY,
-    /** A release has had no reply for the time to live, so the claim has expired anyway. */
+    /**
+     * The group has not confirmed the release within the time to live. The actor stops retrying,
+     * because the claim is no longer renewed and expires anyway.
+     */
     GIVE_UP
   }
 
@@ -104,7 +131,10 @@ final class Claimant {
   private boolean isStopping;
   private boolean leavesQueue;
 
-  /** The highest log index that the claim knew of when it queued its latest command. */
+  /**
+   * The highest log index that this claim had seen when it queued its latest {@code Acquire} or
+   * {@code Renew} command. The reply must have a higher index; see {@link #isFromNewGroup}.
+   */
   private long indexBeforeSend;
 
   private Claimant(
@@ -124,7 +154,11 @@ final class Claimant {
   }
 
   /**
-   * @param waitsSince gets each log index at which the claim is known to wait
+   * Creates the actor for one claim.
+   *
+   * @param id the id of the claim, which is unique among all locks and clients
+   * @param waitsSince called with each log index at which the claim is known to be waiting, so that
+   *     the {@link LockClient} can subscribe to the grants after that index
    */
   static Behavior<Message> create(
       Environment environment, String id, Request request, LongConsumer waitsSince) {
@@ -169,7 +203,10 @@ final class Claimant {
         .build();
   }
 
-  /** Also renews a waiting claim, or puts it at the end of the queue if it has expired. */
+  /**
+   * Sends an {@code Acquire} command for a waiting claim. The command renews the claim, or adds it
+   * to the end of the queue again if it has expired.
+   */
   private Behavior<Message> sendAcquire() {
     return send(acquire(), Urgency.WAITER, known.validUntil());
   }
@@ -178,7 +215,10 @@ final class Claimant {
     return new Acquire(request.lock(), id, timeToLive(), request.mayWait());
   }
 
-  /** A claim without a reply goes on, because its lock may be free. */
+  /**
+   * Withdraws a waiting claim because the node is shutting down. A claim that has not yet received
+   * a reply continues until the reply arrives, because its lock may be free.
+   */
   private Behavior<Message> onLeaveQueue() {
     leavesQueue = true;
     return known.latest().index() > 0 ? withdraw(error(Reason.CLOSED)) : Behaviors.same();
@@ -217,7 +257,8 @@ final class Claimant {
   }
 
   private Behavior<Message> withdraw(Throwable cause) {
-    // The Release is sent first, so that it precedes the caller's next Acquire.
+    // Send the Release before failing the caller's future, so that the Release precedes the
+    // caller's next Acquire.
     var next = releasing();
     environment.callbacks().execute(() -> request.result().completeExceptionally(cause));
     return next;
@@ -276,15 +317,20 @@ final class Claimant {
   }
 
   /**
-   * Whether the log has gone backwards, which means that the group has lost all its data and was
-   * founded again. Without this check, the claim would ignore each reply as outdated, and would
-   * keep renewing a lock of the new group that it never uses.
+   * Returns true if the log index of a reply is not higher than an index that the claim had seen
+   * before it sent the command. This means that the group has lost all its data and has been
+   * bootstrapped again. Without this check, the claim would ignore each reply as outdated, and
+   * would keep renewing a lock in the new group that it never uses.
    */
   private boolean isFromNewGroup(Answered answered) {
     return answered.reply().index() <= indexBeforeSend;
   }
 
-  /** Lets the claim expire. A release would take away the holder's time to stop its work. */
+  /**
+   * Reports the loss of the lock to its holder, and stops this actor so that the claim expires. The
+   * lock is deliberately not released, because the next waiter would then acquire it before the
+   * holder has had time to stop its work.
+   */
   private Behavior<Message> lose(HeldLock lock, Reason reason) {
     if (!isStopping) {
       reportLoss(lock, reason);
@@ -303,9 +349,9 @@ final class Claimant {
   }
 
   /**
-   * Tells the holder that its client is closing. Only the holder knows when its job has stopped, so
-   * the lock is handed over if the holder releases it before the client stops, and otherwise
-   * expires.
+   * Reports the lock as lost because the lock client is closing, and waits for the holder to
+   * release it. Only the holder can determine when its job has stopped. The lock therefore passes
+   * to the next waiter if the holder releases it before the client stops, and otherwise expires.
    */
   private Behavior<Message> awaitingEndOfJob(HeldLock lock) {
     timers.cancelAll();
@@ -395,7 +441,11 @@ final class Claimant {
     return Behaviors.same();
   }
 
-  /** Only the first call counts, because {@code PostStop} follows each. */
+  /**
+   * Stops this actor and runs {@code completion} on the executor for callbacks. Later calls do not
+   * run their completion, because the {@code PostStop} handler calls this method again when the
+   * actor stops.
+   */
   private Behavior<Message> stopAfter(Runnable completion) {
     if (!isStopping) {
       isStopping = true;
@@ -406,7 +456,8 @@ final class Claimant {
   }
 
   private void startTimer(Signal signal, long time) {
-    // A timer without a delay could set Pekko's ManualTime back.
+    // Use a delay of at least 1 ns, because a timer without a delay could move Pekko's ManualTime
+    // backward.
     timers.startSingleTimer(signal, Duration.ofNanos(Math.max(1, time - now())));
   }
 

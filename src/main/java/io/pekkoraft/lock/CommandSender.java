@@ -24,39 +24,62 @@ import org.jspecify.annotations.Nullable;
 import scala.reflect.ClassTag;
 
 /**
- * Sends the commands of all claims of one client to the group, the most urgent first.
+ * The actor that sends the commands of one lock client to the Raft group, most urgent first. The
+ * commands come from the client's {@link Claimant}s, each of which manages one <em>claim</em> (one
+ * caller's request for a lock) and must renew it before it expires.
  *
  * <p>A {@code RaftClient} sends commands in the order of their arrival. If an application requested
- * 100 000 locks at once, a renewal would wait behind all these requests, and a healthy holder would
- * lose its lock. So this actor passes only a few commands to the client at a time, and orders the
- * others by {@link Urgency}. Because a new request is sent only when no renewal is waiting, a
- * client also stops taking on claims when the group can't renew any more.
+ * 100,000 locks at once, a renewal would wait behind all these requests, and a healthy holder would
+ * lose its lock. This actor therefore passes only a limited number of commands to the {@code
+ * RaftClient} at a time, and queues the rest by {@link Urgency}. A new claim is sent only when no
+ * renewal is queued, so the lock client also stops adding claims when the group cannot keep up with
+ * the renewals.
  *
- * <p>The actor talks to the client's actor instead of using its futures. Those are completed on a
- * dispatcher that the application's callbacks can block.
+ * <p>This actor sends messages to the actor of the {@code RaftClient} instead of using its methods,
+ * because the futures of those methods are completed on a dispatcher that the application's
+ * callbacks can block.
  */
 final class CommandSender extends AbstractBehavior<CommandSender.Message> {
-  /** The most commands that a renewal can have ahead of it, apart from other renewals. */
+  /**
+   * The maximum number of commands that have been passed to the {@code RaftClient} and are not yet
+   * answered. A holder's renewal waits behind at most this many commands, apart from the renewals
+   * of other holders.
+   */
   static final int MAX_IN_FLIGHT = 128;
 
-  /** Only a safeguard: the client answers each request after its own timeout at the latest. */
+  /**
+   * The timeout for a request to the {@code RaftClient}. It is only a safeguard, because the {@code
+   * RaftClient} answers each request at the latest when its own timeout expires.
+   */
   private static final Duration ASK_TIMEOUT = Duration.ofHours(1);
 
-  /** The kinds of commands, in the order in which they are sent. */
+  /**
+   * The priority of a command. The constants are declared in the order in which queued commands are
+   * sent.
+   */
   enum Urgency {
     /** The renewal of a lock that is held. */
     HOLDER,
     RELEASE,
-    /** The renewal of a place in a queue, or the repetition of a request that has failed. */
+    /**
+     * The renewal of a claim that waits for its lock, or the retry of a failed request for a lock.
+     */
     WAITER,
-    /** The first command of a claim. The group does not know the claim yet. */
+    /** The first command of a claim, which does not yet exist in the group. */
     NEW_CLAIM
   }
 
-  /** Receives the outcome of a command on the sender's thread, and must not block. */
+  /**
+   * Receives the outcome of a command. The handler runs on the thread of the {@link CommandSender}
+   * actor, and must not block.
+   */
   interface ReplyHandler {
     /**
-     * @param sentAt when the command was passed to the client, by the monotonic clock
+     * Handles the reply to a command, or its failure.
+     *
+     * @param failure the cause of the failure, or null if the command has succeeded
+     * @param sentAt the time at which the command was passed to the {@code RaftClient}, in
+     *     nanoseconds of the monotonic clock
      */
     void handle(@Nullable Object reply, @Nullable Throwable failure, long sentAt);
   }
@@ -64,19 +87,26 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
   sealed interface Message extends DeadLetterSuppression {}
 
   /**
-   * Queues a command. It replaces any queued command of the same claim, so a claim's commands never
-   * overtake each other.
+   * Queues a command. The command replaces any queued command of the same claim, so a claim's
+   * commands never overtake each other.
    *
-   * @param deadline orders the commands of one urgency, by the monotonic clock
+   * @param deadline a time of the monotonic clock, in nanoseconds. Among commands with the same
+   *     urgency, the command with the earliest deadline is sent first
    */
   record Send(
       String claim, Command<?> command, Urgency urgency, long deadline, ReplyHandler handler)
       implements Message {}
 
-  /** A waiter has become a holder, so its queued renewal now has the urgency of a holder. */
+  /**
+   * Raises the urgency of a claim's queued command to {@link Urgency#HOLDER}, because the claim has
+   * been granted its lock.
+   */
   record Promote(String claim) implements Message {}
 
-  /** Rejects the claim's command if it is still queued. */
+  /**
+   * Removes the claim's command from the queue and fails it with {@code Overloaded}. A command that
+   * has already been sent is not affected.
+   */
   record Drop(String claim) implements Message {}
 
   private record Answered(
@@ -105,7 +135,10 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
   }
 
   /**
-   * @param client is closed when this actor stops
+   * Creates the actor.
+   *
+   * @param client the actor of the {@code RaftClient} that sends the commands. It is closed when
+   *     this actor stops
    */
   static Behavior<Message> create(ActorRef<RaftClientRequest> client, LongSupplier clock) {
     return Behaviors.setup(context -> new CommandSender(context, client, clock));
@@ -127,7 +160,8 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
     if (send.urgency() == Urgency.RELEASE
         && replaced != null
         && replaced.urgency() == Urgency.NEW_CLAIM) {
-      // The group has never heard of the claim, so there is nothing to release.
+      // Confirm the release without sending it, because the claim's first command was never sent
+      // and the group has nothing to release.
       send.handler().handle(Done.done(), null, clock.getAsLong());
     } else {
       add(send);
@@ -193,7 +227,8 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
     inFlight++;
     var sentAt = clock.getAsLong();
     var command = (Command<Object>) send.command();
-    // The Java variant passes the reply through the common pool, which the application can block.
+    // Use the Scala API, because the Java variant passes the reply through the common pool, which
+    // the application can block.
     getContext()
         .asScala()
         .<RaftClientRequest, Object>askWithStatus(

@@ -8,8 +8,11 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.Done;
 
 /**
- * One grant of a lock. It is renewed in the background until it is {@linkplain #release released}
- * or {@linkplain #lost lost}. It belongs to no thread. Thread-safe.
+ * A distributed lock that {@link Locks} has acquired for the caller. The lock is renewed in the
+ * background until it is {@linkplain #release released} or {@linkplain #lost lost}. Each
+ * acquisition returns a new instance.
+ *
+ * <p>This class is thread-safe. The lock is not owned by a thread, so any thread may release it.
  */
 public final class HeldLock {
   private final String name;
@@ -18,7 +21,8 @@ public final class HeldLock {
   private final Function<Signal, CompletionStage<Done>> end;
   private final CompletableFuture<LockException> lost = new CompletableFuture<>();
 
-  // isHeld reads these on the caller's thread: after a pause, an actor's answer would be too old.
+  // These fields are volatile so that isHeld can read them on the caller's thread. Asking an actor
+  // would be unsafe, because its answer could be outdated after a pause of the process.
   private volatile long validUntil;
   private volatile boolean hasEnded;
 
@@ -35,23 +39,26 @@ public final class HeldLock {
     this.end = end;
   }
 
-  /** The name of the lock. */
+  /** Returns the name of the lock. */
   public String name() {
     return name;
   }
 
   /**
-   * The fencing token: the log index of the grant, which is higher than that of each earlier grant.
-   * Send it with each write, and let the resource refuse a token below the highest that it has
-   * seen. Only that stops a holder that is paused between {@link #isHeld} and its write.
+   * Returns the fencing token, which is the Raft log index at which the lock was granted. The token
+   * is higher than the token of every earlier grant.
+   *
+   * <p>Send the token with each write to the protected resource, and let the resource reject a
+   * token that is lower than the highest token it has seen. Only this check stops a former holder
+   * whose process was paused between {@link #isHeld} and its write.
    */
   public long token() {
     return token;
   }
 
   /**
-   * Whether the lock is certainly held at this instant. The method reads the monotonic clock and
-   * sends no message. Once it has returned false, it always does.
+   * Returns true if the lock is certain to be held at this instant. The method reads the local
+   * monotonic clock and sends no message. Once it has returned false, it never returns true again.
    */
   public boolean isHeld() {
     if (clock.getAsLong() - validUntil >= 0) {
@@ -61,38 +68,49 @@ public final class HeldLock {
   }
 
   /**
-   * Completes with the reason when the lock is lost, and never if it is released first. The holder
-   * should then stop its work. Unless its process was paused, it has about a tenth of the time to
-   * live before the lock is granted again.
+   * Returns a stage that completes with the reason when the lock is lost. The stage never completes
+   * if the lock is released first. After a loss, the holder should stop its work. Unless its
+   * process was paused, the holder has about a tenth of the lock's time to live before the lock is
+   * granted again.
    *
-   * <p>Callbacks run on {@code pekko-raft.lock-holder-dispatcher}. They may block: that delays only
-   * the other callbacks of this lock.
+   * <p>Callbacks run on {@code pekko-raft.lock-holder-dispatcher}. A callback may block, which
+   * delays only the other callbacks of this lock.
    */
   public CompletionStage<LockException> lost() {
     return lost.minimalCompletionStage();
   }
 
   /**
-   * Gives the lock to the next waiter. {@link #isHeld} is false from now on. A second call, or a
-   * call after the loss, changes nothing. The exception is a loss because the client is {@linkplain
-   * Locks#close closing}: a release then still hands the lock over.
+   * Releases the lock, so that it is granted to the next waiter. {@link #isHeld} returns false from
+   * now on.
    *
-   * @return completes when the group has confirmed the release, or at once if the lock is lost.
-   *     Fails with a {@link io.pekkoraft.RaftException} if the group has not answered for the time
-   *     to live; the lock then expires
+   * <p>A second call has no effect. A call after the lock was lost has no effect either, unless the
+   * lock was lost because the client is {@linkplain Locks#close closing}. In that case the call
+   * still passes the lock to the next waiter.
+   *
+   * @return a stage that completes when the Raft group has confirmed the release, or immediately if
+   *     the lock was already lost. It fails with a {@link io.pekkoraft.RaftException} if the group
+   *     does not answer within the lock's time to live, in which case the lock expires
    */
   public CompletionStage<Done> release() {
     end();
     return end.apply(Signal.RELEASE);
   }
 
-  /** Reports the lock as lost and lets it expire, because its job may still be running. */
+  /**
+   * Reports the lock as lost, and lets it expire instead of releasing it. This is used when the job
+   * that the lock protects may still be running.
+   */
   CompletionStage<Done> abandon() {
     end();
     return end.apply(Signal.ABANDON);
   }
 
-  /** Returns false if it is too late: the application may have seen that the lock has ended. */
+  /**
+   * Extends the validity of the lock to {@code time}, in nanoseconds of the monotonic clock.
+   * Returns false without extending it if the lock is no longer held, because the application may
+   * already have seen {@link #isHeld} return false.
+   */
   boolean extendUntil(long time) {
     if (!isHeld()) {
       return false;

@@ -4,19 +4,27 @@ import io.pekkoraft.lock.LockProtocol.Report;
 import io.pekkoraft.lock.LockProtocol.Status;
 
 /**
- * What a client knows of its claim. Replies and notifications overtake each other, so their log
- * indexes decide which is the latest. Times are nanoseconds of the client's clock. Immutable.
+ * The client's view of one claim (one caller's request for a lock). The {@link Claimant} uses it to
+ * decide when to renew the claim, and until when it may rely on the lock.
  *
- * @param latest the report with the highest index
- * @param renewedAt a time at which the claim's present timer had not started yet
+ * <p>Replies and notifications from the Raft group can overtake each other, so their log indexes
+ * decide which report is the latest. Times are in nanoseconds of the client's monotonic clock. This
+ * record is immutable.
+ *
+ * @param latest the report with the highest log index
+ * @param renewedAt the time at which the last confirmed renewal was sent, or at which the claim was
+ *     created. The group started the claim's current expiry timer after this time
  */
 record KnownClaim(TimeToLive timeToLive, Report latest, long renewedAt) {
-  /** What is known of a claim whose first request is not sent yet. */
+  /** Returns the state of a claim whose first request has not been sent yet. */
   static KnownClaim initial(String claim, TimeToLive timeToLive, long now) {
     return new KnownClaim(timeToLive, new Report(claim, Status.WAITS, 0, 0), now);
   }
 
-  /** A notification may be of any age, so it extends nothing. */
+  /**
+   * Returns the state after a notification from the group. A notification does not extend the
+   * validity of the claim, because it may have been delayed for any length of time.
+   */
   KnownClaim notified(Report report) {
     return report.index() > latest.index() ? new KnownClaim(timeToLive, report, renewedAt) : this;
   }
@@ -34,7 +42,11 @@ record KnownClaim(TimeToLive timeToLive, Report latest, long renewedAt) {
     return renewedAt + timeToLive.validNanos();
   }
 
-  /** Whether the lock is granted for long enough to be of use. If not, a renewal comes first. */
+  /**
+   * Returns true if the claim holds the lock and more than half of its validity period remains. An
+   * older grant would expire too soon to be useful, so the claim is renewed before the application
+   * receives the lock.
+   */
   boolean isFreshGrant(long now) {
     return latest.status() == Status.HOLDS && now - renewedAt < timeToLive.validNanos() / 2;
   }

@@ -27,31 +27,45 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actor behind {@link Locks}. It spawns a {@link Claimant} for each claim, and passes the
- * group's notifications on to them.
+ * The actor that implements {@link Locks}. It spawns a {@link Claimant} for each <em>claim</em>
+ * (one caller's request for a lock), and forwards to the claimants the notifications with which the
+ * Raft group announces grants.
  *
- * <p>One subscription serves all waiters. It begins after an index at which a claim was waiting, so
- * it includes that claim's grant. A claim that was last seen waiting before that index asks the
- * group again. So do all claims when the subscription has failed, and the first reply starts a new
- * one.
+ * <p>All waiting claims share one subscription to these notifications. The subscription starts
+ * after a log index at which a claim was still waiting, so it includes the grant of that claim.
+ * Another claim that was last seen waiting at a lower index may have been granted in between, so it
+ * asks the group for its status again. If the subscription fails, all waiting claims ask again, and
+ * the first reply that shows a waiting claim starts a new subscription.
  */
 final class LockClient extends AbstractBehavior<LockClient.Message> {
   private static final Duration RESUBSCRIBE_DELAY = Duration.ofMillis(250);
 
-  /** Longer than the longest time between two renewals of a waiter. */
+  /**
+   * The subscription is canceled when no claim has reported for this long that it is waiting. The
+   * value exceeds the longest interval between two renewals of a waiting claim.
+   */
   private static final Duration UNSUBSCRIBE_AFTER = Duration.ofMinutes(1);
 
-  /** How long a closing client waits for holders to release their locks, and for the group. */
+  /**
+   * The maximum time that a closing client waits for holders to release their locks, and for the
+   * group to confirm the releases.
+   */
   static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
   sealed interface Message extends DeadLetterSuppression {}
 
   record Claim(Claimant.Request request) implements Message {}
 
-  /** From now on, no claim waits behind another one. */
+  /**
+   * Withdraws all claims that are waiting for a lock, and any later claim that would have to wait.
+   * Free locks can still be acquired.
+   */
   record LeaveQueues() implements Message {}
 
-  /** Ends all claims, and then stops the actor, after {@link #CLOSE_TIMEOUT} at the latest. */
+  /**
+   * Withdraws the waiting claims and reports the held locks as lost. The actor stops when all
+   * claimants have stopped, or after {@link #CLOSE_TIMEOUT} at the latest.
+   */
   record Close() implements Message {}
 
   private record Waits(String claim, long index) implements Message {}
@@ -98,10 +112,16 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
   }
 
   /**
-   * @param id differs from that of each other client, also of an earlier process
-   * @param client sends the commands, and is closed when this actor stops
-   * @param environment creates the environment of the claims from their sender
-   * @param onStop runs on the actor's thread, and must not block
+   * Creates the actor.
+   *
+   * @param id the prefix for the ids of this client's claims. It must differ from the id of every
+   *     other client, including the clients of earlier processes
+   * @param client the actor of the {@code RaftClient} that sends the commands. It is closed when
+   *     this actor stops
+   * @param environment a function that creates the shared dependencies of the claimants, given
+   *     their {@link CommandSender}
+   * @param onStop a callback that runs on the actor's thread when the actor stops. It must not
+   *     block
    */
   static Behavior<Message> create(
       String id,

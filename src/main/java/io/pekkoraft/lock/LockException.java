@@ -1,25 +1,34 @@
 package io.pekkoraft.lock;
 
-/** Tells why a lock was not acquired, or was lost. New versions may add reasons. */
+/**
+ * Indicates that a lock of {@link Locks} could not be acquired, or was lost. {@link #reason()}
+ * returns the cause. Future versions of the library may add reasons.
+ */
 public final class LockException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final Reason reason;
 
-  /** What has happened. */
+  /** The reason why a lock was not acquired or was lost. */
   public enum Reason {
     /** The lock was not granted within the caller's timeout. */
     TIMED_OUT,
-    /** 1000 callers wait for the lock already. */
+    /** The queue of the lock is full, because 1000 callers are already waiting. */
     QUEUE_FULL,
-    /** The group has not confirmed a renewal in time, so the holder has given the lock up. */
+    /**
+     * The Raft group that stores the locks did not confirm a renewal in time, so the holder has
+     * given up the lock.
+     */
     NOT_RENEWED,
-    /** The group no longer knows the claim, because it was restored or created again. */
+    /**
+     * The Raft group that stores the locks no longer has a record of this holder or waiter, because
+     * the group was restored from a backup or created again.
+     */
     REVOKED,
-    /** The {@link Locks} were closed, or their actor system is shutting down. */
+    /** The {@link Locks} client was closed, or its actor system is shutting down. */
     CLOSED,
     /**
-     * The future of a {@link Locks#withLock} job timed out or was cancelled. The job may still be
+     * The future of a {@link Locks#withLock} job timed out or was canceled. The job may still be
      * running, so its lock expires instead of being released.
      */
     ABANDONED
@@ -53,7 +62,7 @@ public final class LockException extends RuntimeException {
         };
   }
 
-  /** What has happened. */
+  /** Returns the reason why the lock was not acquired or was lost. */
   public Reason reason() {
     return reason;
   }

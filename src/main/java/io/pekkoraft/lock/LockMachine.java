@@ -18,21 +18,25 @@ import java.time.Duration;
 import org.apache.pekko.Done;
 
 /**
- * The group's side of the locks. Each lock is a queue of claims, and the first claim holds it. Each
- * claim has a timer that ends it, and that each renewal starts again. So a holder or a waiter that
- * has died is removed after its time to live.
+ * The replicated state machine that stores the locks of {@link Locks}. Each lock is a queue of
+ * <em>claims</em>, where a claim is one caller's request for the lock, and the first claim in the
+ * queue holds the lock. Each claim has a timer that removes it, and each renewal restarts that
+ * timer. A holder or a waiter that has crashed is therefore removed after its time to live.
  *
- * <p>The command that ends a holder's claim also grants the lock to the next claim, and publishes
- * that. Its log index is the fencing token. The grant leaves that claim's timer as it is, because
- * the client counts from its own last request, and can't know when the grant took place.
+ * <p>The command that removes the holder's claim also grants the lock to the next claim, and
+ * publishes a notification of the grant. The log index of that command is the fencing token. The
+ * grant does not restart the new holder's timer, because the client measures the time to live from
+ * its own last request, and cannot know when the grant took place.
  *
- * <p>A restored state may lack holders that the former group has granted after the backup. So a
- * restore ends all claims, and no lock is granted until the longest time to live has passed. A
- * planned promotion is no restore in this sense ({@link CommandContext#restoredAt()}): the claims
- * and their timers continue, and so does a wait that had not ended yet.
+ * <p>After a restore from a backup, the state may be missing locks that the former group granted
+ * after the backup was made, and whose holders are still working. A restore therefore removes all
+ * claims, and no lock is granted until the maximum time to live has passed. The planned promotion
+ * of a standby cluster does not count as a restore (see {@link CommandContext#restoredAt()}). In
+ * that case the claims and their timers continue, and so does an unfinished waiting period from an
+ * earlier restore.
  */
 final class LockMachine extends StateMachine<LockTable> {
-  /** The most claims that may wait behind the first one. */
+  /** The maximum number of claims that may wait behind the first claim of a lock. */
   static final int MAX_WAITERS = 1000;
 
   private static final String REOPEN_TIMER = "reopen";
@@ -99,7 +103,11 @@ final class LockMachine extends StateMachine<LockTable> {
     return change.store(name, lock, claim).thenCancelTimer(claim).thenReply(Done.done());
   }
 
-  /** Grants nothing itself: each lock is granted when one of its waiters renews its claim. */
+  /**
+   * Allows locks to be granted again when the waiting period after the latest restore has elapsed.
+   * This command grants no lock itself. Each lock is granted when one of its waiters next renews
+   * its claim.
+   */
   private Effect<Done, LockTable> onReopen(
       CommandContext context, LockTable stored, Reopen reopen) {
     var change = new Change(context, stored);
@@ -109,7 +117,11 @@ final class LockMachine extends StateMachine<LockTable> {
         .thenReply(Done.done());
   }
 
-  /** Builds the effect of one command, which may be the first after a restore. */
+  /**
+   * Builds the effect of one command. If the command is the first after a restore, the effect also
+   * removes all earlier claims and starts the waiting period in which no lock is granted, unless
+   * the lock table has never been used.
+   */
   private final class Change {
     private final long index;
     private final boolean beginsWait;
@@ -134,7 +146,13 @@ final class LockMachine extends StateMachine<LockTable> {
       return persist(table).thenReply(new Report(claim, status, 0, index));
     }
 
-    /** Stores a lock, and notifies a new holder unless the reply to {@code sender} tells it. */
+    /**
+     * Stores a lock, and grants it to its first claim if it has no holder and grants are allowed. A
+     * new holder is announced in a notification, unless it is {@code sender}, which learns of the
+     * grant from the reply.
+     *
+     * @param sender the claim that the current command concerns
+     */
     Effect.Builder<LockTable> store(String name, LockState lock, String sender) {
       var next = grantIfDue(lock);
       var effect = persist(table.with(name, next));

@@ -8,42 +8,59 @@ import java.util.List;
 import org.apache.pekko.Done;
 
 /**
- * The messages of the {@link LockMachine}. A <em>claim</em> is one caller's place at a lock: it
- * waits in the queue or holds the lock. Its id is unique among all locks and clients, so a repeated
- * command does no harm. The log stores the names of these records: don't rename them.
+ * The commands, queries and replies of the {@link LockMachine}.
+ *
+ * <p>A <em>claim</em> is one caller's request for a lock. It either waits in the lock's queue or
+ * holds the lock. The id of a claim is unique among all locks and clients, so repeating a command
+ * is harmless.
+ *
+ * <p>Do not rename these records, because their class names are stored in the Raft log.
  */
 final class LockProtocol {
   private LockProtocol() {}
 
   /**
-   * Adds a claim, or renews it if it exists.
+   * Adds a claim to a lock, or renews the claim if it already exists.
    *
-   * @param mayWait whether the claim enters the queue if the lock is not free
+   * @param mayWait true if the claim joins the queue when the lock is not free
    */
   record Acquire(String lock, String claim, Duration timeToLive, boolean mayWait)
       implements Command<Report>, CborSerializable {}
 
-  /** Renews a claim, but does not add it again if it has ended. */
+  /**
+   * Renews a claim. Unlike {@link Acquire}, this command does not add the claim again if it has
+   * been removed.
+   */
   record Renew(String lock, String claim, Duration timeToLive)
       implements Command<Report>, CborSerializable {}
 
-  /** Ends a claim, whether it holds or waits. */
+  /** Removes a claim, whether it holds the lock or waits for it. */
   record Release(String lock, String claim) implements Command<Done>, CborSerializable {}
 
-  /** Ends a claim that was not renewed. Only a timer sends it. */
+  /**
+   * Removes a claim that was not renewed within its time to live. Only the claim's timer sends this
+   * command.
+   */
   record Expire(String lock, String claim) implements Command<Done>, CborSerializable {}
 
-  /** Ends the wait after the restore at this index. Only a timer sends it. */
+  /**
+   * Allows locks to be granted again after the waiting period that follows a restore from a backup.
+   * Only a timer sends this command.
+   *
+   * @param restoredAt the log index of the restore. The command has no effect if there has been a
+   *     later restore
+   */
   record Reopen(long restoredAt) implements Command<Done>, CborSerializable {}
 
   record GetClaims(String lock) implements Query<Claims>, CborSerializable {}
 
-  /** The claims of a lock, from the oldest. */
+  /** The ids of a lock's claims, oldest first. */
   record Claims(List<String> ids) implements CborSerializable {}
 
   /**
-   * The status of a claim after the command at {@code index}. It is the reply to the claim's own
-   * commands, and is published when another command grants it the lock.
+   * The status of a claim after the command at log index {@code index}. A report is the reply to
+   * the claim's {@link Acquire} and {@link Renew} commands. It is also published as a notification
+   * when another command grants the lock to the claim.
    *
    * @param token the fencing token if the status is {@link Status#HOLDS}, and otherwise 0
    */
@@ -54,9 +71,12 @@ final class LockProtocol {
     WAITS,
     /** The claim was not added, because the lock is not free and the claim may not wait. */
     BUSY,
-    /** The claim was not added, because too many wait. */
+    /** The claim was not added, because the lock already has the maximum number of waiters. */
     QUEUE_FULL,
-    /** The claim has expired or was released, or a restore has ended it. */
+    /**
+     * The claim no longer exists, because it has expired, was released, or was removed by a restore
+     * from a backup.
+     */
     ENDED
   }
 }

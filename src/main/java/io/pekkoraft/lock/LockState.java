@@ -4,9 +4,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The claims of one lock. Immutable.
+ * The replicated state of one lock in the {@link LockTable}: a queue of claims, each of which is
+ * one caller's request for the lock. Once the lock is granted, the first claim holds it and the
+ * other claims wait. This record is immutable.
  *
- * @param claims in the order of their arrival
+ * @param claims the ids of the claims, in the order of their arrival
  * @param token the fencing token of the first claim, or 0 while the lock is not granted
  */
 record LockState(List<String> claims, long token) {
@@ -20,7 +22,7 @@ record LockState(List<String> claims, long token) {
     return token != 0 && first().equals(claim);
   }
 
-  /** Whether a claim waits, although none holds the lock. */
+  /** Returns true if at least one claim is waiting and no claim holds the lock. */
   boolean awaitsGrant() {
     return token == 0 && !claims.isEmpty();
   }

@@ -4,14 +4,17 @@ import io.pekkoraft.CborSerializable;
 import scala.collection.immutable.HashMap;
 
 /**
- * The replicated state of all locks. Immutable. Scala's map, which comes with Pekko, shares its
- * structure with its earlier versions, so a change does not copy the other locks. Snapshots store
- * the name of this record: don't rename it.
+ * The replicated state of the {@link LockMachine}, which contains all locks. This record is
+ * immutable. It uses Scala's immutable map, which comes with Pekko, because that map shares
+ * structure with its earlier versions, so changing one lock does not copy the other locks.
  *
- * @param locks the locks that have claims, by name
- * @param restoredAt the index of the latest restore that this table has taken into account, or
- *     {@link #UNUSED} before the first command
- * @param open whether locks may be granted
+ * <p>Do not rename this record, because snapshots store its class name.
+ *
+ * @param locks the locks that have a holder or a waiter, by name
+ * @param restoredAt the log index of the latest restore from a backup that this table has taken
+ *     into account, or {@link #UNUSED} before the first command
+ * @param open true if locks may be granted. It is false for a while after a restore, until the
+ *     locks of the former group have expired
  */
 record LockTable(HashMap<String, LockState> locks, long restoredAt, boolean open)
     implements CborSerializable {
@@ -20,8 +23,11 @@ record LockTable(HashMap<String, LockState> locks, long restoredAt, boolean open
   static final LockTable EMPTY = new LockTable(new HashMap<>(), UNUSED, true);
 
   /**
-   * A table without claims, which grants no lock yet. A new group on a cluster also counts as
-   * restored, so an unused table stays open.
+   * Returns the table that replaces this table after a restore at the given log index. The new
+   * table is empty, and grants no lock until it is {@linkplain #reopened reopened}.
+   *
+   * <p>If this table has never been used, the new table grants locks immediately. A new group on a
+   * cluster also counts as restored, and would otherwise have to wait before its first grant.
    */
   LockTable afterRestore(long index) {
     return new LockTable(EMPTY.locks, index, restoredAt == UNUSED);

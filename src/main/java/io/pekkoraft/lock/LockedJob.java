@@ -12,18 +12,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of {@link Locks#withLock}: runs a job when its lock is granted, and decides how the lock
- * ends.
+ * Implements one call of {@link Locks#withLock}. It runs the job when the lock is granted, and
+ * afterward decides whether to release the lock or to let it expire.
  *
- * <p>A lock that is released too late blocks everyone else, and a lock that is released too early
+ * <p>A lock that is released too late blocks all waiters, and a lock that is released too early
  * lets two jobs overlap. The second mistake is easy to make, because {@code cancel} and {@code
- * orTimeout} complete a {@link CompletableFuture} without stopping the work behind it. So the
- * caller's future never releases the lock of a running job. If the job's own future is cancelled or
- * times out, nothing will report the end of the work. The lock is then reported as lost and left to
- * expire, which gives the work time to stop.
+ * orTimeout} complete a {@link CompletableFuture} without stopping the work behind it. Completing
+ * the caller's future therefore never releases the lock of a running job.
+ *
+ * <p>If the job's own future is canceled or times out, there is no way to learn when the work has
+ * stopped. In that case the lock is reported as lost and left to expire, which gives the work time
+ * to stop.
  */
 final class LockedJob<T> {
-  /** Limits the search through a chain of causes, which may be circular. */
+  /**
+   * The maximum number of exceptions to inspect in a chain of causes. The limit is needed because
+   * the chain may be circular.
+   */
   private static final int MAX_CAUSES = 16;
 
   private final Function<HeldLock, ? extends CompletionStage<T>> job;
@@ -34,15 +39,18 @@ final class LockedJob<T> {
   }
 
   /**
+   * Runs {@code job} when the lock is granted, and returns a future with the outcome of the job.
+   *
    * @param acquired the pending request for the lock
-   * @param executor calls {@code job}, which may block
+   * @param executor the executor that calls {@code job}, which may block
    */
   static <T> CompletableFuture<T> run(
       CompletableFuture<HeldLock> acquired,
       Function<HeldLock, ? extends CompletionStage<T>> job,
       Executor executor) {
     var call = new LockedJob<>(job);
-    // A caller that gives up leaves the queue. After the grant, this cancellation has no effect.
+    // Withdraw the request for the lock if the caller cancels the result or lets it time out. Once
+    // the lock is granted, this cancellation has no effect.
     call.result.whenComplete((value, failure) -> acquired.cancel(false));
     acquired.whenComplete(
         (lock, failure) -> {
@@ -73,14 +81,15 @@ final class LockedJob<T> {
   private CompletionStage<T> callJob(HeldLock lock) {
     try {
       return requireNonNull(job.apply(lock), "The job of withLock returned null, not a future.");
-    } catch (Throwable failure) { // An Error must not leave the lock held either.
+    } catch (Throwable failure) { // Catch Errors too, so that the lock is not left held.
       return CompletableFuture.failedFuture(failure);
     }
   }
 
   private void finish(HeldLock lock, @Nullable T value, @Nullable Throwable failure) {
     var ended = mayStillRun(failure) ? lock.abandon() : lock.release();
-    // A release that fails does not change the job's outcome, and the lock then expires.
+    // Ignore a failed release, because it does not change the job's outcome and the lock expires
+    // anyway.
     ended.whenComplete(
         (done, releaseFailure) -> {
           if (failure == null) {

@@ -28,7 +28,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 
 /**
- * A client of the locks that one Raft group keeps. One client serves a whole process. Thread-safe.
+ * A client for distributed locks that are stored in one Raft group. One client is enough for a
+ * whole process. This class is thread-safe.
  *
  * <pre>{@code
  * var locks = Locks.start(system, ClusterRaft.get(system).init("locks", Locks::stateMachine));
@@ -36,20 +37,23 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
  * CompletionStage<Integer> sent = locks.withLock("invoices", lock -> sendInvoices(lock.token()));
  * }</pre>
  *
- * <p>A lock has at most one holder, and waiters get it in the order of their arrival at the group.
- * It is not reentrant: each call is a contender of its own. The name of a lock has from 1 to 255
- * characters; another one causes an {@link IllegalArgumentException}.
+ * <p>A lock has at most one holder, and is granted to waiters in the order in which their requests
+ * reached the group. Locks are not reentrant: each call competes for the lock separately. The name
+ * of a lock must have 1 to 255 characters, or the method throws an {@link
+ * IllegalArgumentException}.
  *
- * <p>The client renews each lock and each place in a queue in the background. If it dies or is cut
- * off, the group removes them after the {@linkplain #withTimeToLive time to live}. Before that, the
- * holder has {@linkplain HeldLock#lost given up} by its own monotonic clock.
+ * <p>The client renews each held lock and each waiting request in the background. If the client
+ * crashes or cannot reach the group, the group removes its locks and requests after the {@linkplain
+ * #withTimeToLive time to live}. A holder measures this time on its own monotonic clock, and treats
+ * its lock as {@linkplain HeldLock#lost lost} before the group removes it.
  *
- * <p>Futures are completed on {@code pekko-raft.client-dispatcher}. A callback that blocks there
- * delays other results, but never a renewal or the report of a {@linkplain HeldLock#lost loss}.
+ * <p>Futures are completed on {@code pekko-raft.client-dispatcher}. A callback that blocks on this
+ * dispatcher delays other results, but never a renewal or the report of a {@linkplain HeldLock#lost
+ * lost lock}.
  *
- * <p>When Pekko's coordinated shutdown begins, the waiters leave their queues and fail with {@link
+ * <p>When Pekko's coordinated shutdown starts, waiting requests are withdrawn and fail with {@link
  * Reason#CLOSED}. Holders keep their locks while the application's services, shards and singletons
- * stop. In the phase {@code cluster-exiting-done}, the client is {@linkplain #close closed}.
+ * stop. The client is {@linkplain #close closed} in the phase {@code cluster-exiting-done}.
  */
 public final class Locks {
   private static final int MAX_NAME_LENGTH = 255;
@@ -63,7 +67,11 @@ public final class Locks {
   private final Executor jobs;
   private final TimeToLive timeToLive;
 
-  /** The requests without a result. A request that the stopped actor has not seen fails here. */
+  /**
+   * Tracks the requests that have no result yet, and fails them when the {@link LockClient} actor
+   * stops. Without this, a request that the actor did not receive before it stopped would never
+   * complete.
+   */
   private record OpenRequests(Set<Claimant.Request> requests, CompletableFuture<Done> stopped) {
     void add(Claimant.Request request) {
       requests.add(request);
@@ -96,21 +104,25 @@ public final class Locks {
     this.timeToLive = timeToLive;
   }
 
-  /** Creates the state machine that each peer of the locks' group runs. */
+  /**
+   * Creates the state machine that stores the locks. Each peer (member) of the Raft group that is
+   * passed to {@link #start} must run this state machine.
+   */
   public static StateMachine<?> stateMachine() {
     return new LockMachine();
   }
 
   /**
-   * Starts a client whose locks have a time to live of 15 s. It runs until it is closed, or until
-   * the actor system shuts down.
+   * Starts a client whose locks have a time to live of 15 seconds. The client runs until it is
+   * closed, or until the actor system shuts down.
    *
-   * @param group a group that runs {@link #stateMachine}, wherever its peers are
+   * @param group a Raft group that runs {@link #stateMachine}. Its peers may run on any nodes
    */
   public static Locks start(ActorSystem<?> system, RaftGroup group) {
     requireNonNull(system, "system must not be null");
     requireNonNull(group, "group must not be null");
-    // The simulator seeds this generator, but not that of UUID.randomUUID.
+    // Build the UUID from ThreadLocalRandom so that simulated runs are repeatable. The simulator
+    // seeds this generator, but not the generator of UUID.randomUUID.
     var random = ThreadLocalRandom.current();
     var uuid = new UUID(random.nextLong(), random.nextLong());
     var config = system.settings().config();
@@ -142,8 +154,10 @@ public final class Locks {
   }
 
   /**
-   * The client closes in the first phase after shards and singletons have stopped, because they may
-   * hold locks or leases until then. The peers of a cluster serve until the following phase.
+   * Registers the client's tasks with Pekko's coordinated shutdown. The client closes in the first
+   * phase after shards and singletons have stopped, because they may hold locks or leases until
+   * then. The Raft peers on a cluster node keep serving until the following phase, so locks can
+   * still be released.
    */
   private static void joinShutdown(
       ActorSystem<?> system,
@@ -164,7 +178,8 @@ public final class Locks {
             "close-locks",
             () -> {
               actor.tell(new LockClient.Close());
-              // The actor has a timeout of its own, but that never expires under ManualTime.
+              // Apply a timeout in real time, because the actor's own timeout never expires under
+              // ManualTime.
               var limit = LockClient.CLOSE_TIMEOUT.plusSeconds(1).toMillis();
               return actorStopped
                   .copy()
@@ -178,12 +193,13 @@ public final class Locks {
   }
 
   /**
-   * A copy of this client that acquires locks with another time to live. That is how long a dead
-   * holder blocks its lock. A holder outlasts an election, a pause or a partition of up to 60 % of
-   * it, with the default of {@code pekko-raft.reads.max-clock-drift}.
+   * Returns a copy of this client that acquires locks with a different time to live. The time to
+   * live determines how long a crashed holder blocks its lock. With the default value of {@code
+   * pekko-raft.reads.max-clock-drift}, a holder keeps its lock through an election, a pause or a
+   * network partition that lasts up to 60% of the time to live.
    *
-   * @param timeToLive from 3 s to 2 minutes
-   * @throws IllegalArgumentException if it is outside that range
+   * @param timeToLive the time to live, from 3 seconds to 2 minutes
+   * @throws IllegalArgumentException if {@code timeToLive} is outside that range
    */
   public Locks withTimeToLive(Duration timeToLive) {
     var changed = new TimeToLive(timeToLive, this.timeToLive.maxClockDrift());
@@ -191,23 +207,27 @@ public final class Locks {
   }
 
   /**
-   * Waits for a lock, runs a job while holding it, and releases it when the job has finished or
-   * failed. The job is called on {@code pekko-raft.lock-holder-dispatcher}, and may block. It
-   * should pass {@link HeldLock#token} on, and stop when {@link HeldLock#lost} completes.
+   * Waits for a lock, runs a job while holding it, and releases the lock when the job has finished
+   * or failed. The job is called on {@code pekko-raft.lock-holder-dispatcher}, and may block. The
+   * job should pass {@link HeldLock#token} to the resource that it writes to, and stop when {@link
+   * HeldLock#lost} completes.
    *
-   * <p>A timeout or a cancellation does not stop a running job, so it does not release the lock:
+   * <p>A timeout or a cancellation does not stop a running job, and therefore does not release the
+   * lock:
    *
    * <ul>
    *   <li>If you cancel the returned future or let it time out, a job that has not started never
    *       starts. A running job keeps the lock until it has finished.
    *   <li>If the job's own future fails because of a {@code TimeoutException} or a {@code
-   *       CancellationException}, the lock is {@linkplain Reason#ABANDONED lost}, and expires after
-   *       its time to live.
+   *       CancellationException}, the lock is reported as {@linkplain Reason#ABANDONED lost}, and
+   *       expires after its time to live.
    * </ul>
    *
-   * @param job returns a future that completes when the work has stopped
-   * @return the outcome of the job, after the release, even if the lock was lost meanwhile. If the
-   *     job was not started, the future fails like that of {@link #acquire(String)}
+   * @param job a function that starts the work, and returns a future that completes when the work
+   *     has stopped
+   * @return a future that completes with the outcome of the job after the lock has been released,
+   *     even if the lock was lost while the job ran. If the job was not started, the future fails
+   *     as described for {@link #acquire(String)}
    */
   public <T> CompletableFuture<T> withLock(
       String name, Function<HeldLock, ? extends CompletionStage<T>> job) {
@@ -216,10 +236,12 @@ public final class Locks {
   }
 
   /**
-   * Like {@link #withLock(String, Function)}, but fails with {@link Reason#TIMED_OUT} if the lock
-   * is not granted within {@code maxWait}. The job itself may take longer.
+   * Runs a job under a lock like {@link #withLock(String, Function)}, but fails with {@link
+   * Reason#TIMED_OUT} if the lock is not granted within {@code maxWait}. The job itself may take
+   * longer.
    *
-   * @param maxWait more than 0, and at most 30 days
+   * @param maxWait the maximum time to wait for the lock, which must be positive and at most 30
+   *     days
    */
   public <T> CompletableFuture<T> withLock(
       String name, Duration maxWait, Function<HeldLock, ? extends CompletionStage<T>> job) {
@@ -228,23 +250,26 @@ public final class Locks {
   }
 
   /**
-   * Waits for a lock without a limit, also while the group has no leader. The caller must release
-   * the lock on every path, so prefer {@link #withLock(String, Function)}. To leave the queue,
-   * cancel the returned future itself; cancelling a future that is derived from it has no effect.
+   * Acquires a lock, waiting for it without a time limit, even while the Raft group has no leader.
+   * The caller must release the lock on every code path, so prefer {@link #withLock(String,
+   * Function)}. To stop waiting, cancel the returned future itself. Canceling a future that is
+   * derived from it has no effect.
    *
-   * @return the lock. Fails with a {@link LockException} if the queue is full or the client is
-   *     closed, or with a {@link RaftException} if the group refuses the request, for example
-   *     because it has too many timers
+   * @return a future with the lock. It fails with a {@link LockException} if the lock's queue is
+   *     full or the client is closed, and with a {@link RaftException} if the group rejects the
+   *     request, for example because the group has too many timers (each holder and each waiter
+   *     uses one timer)
    */
   public CompletableFuture<HeldLock> acquire(String name) {
     return claim(name, true, Optional.empty(), Optional::orElseThrow);
   }
 
   /**
-   * Like {@link #acquire(String)}, but leaves the queue after {@code timeout}, and then fails with
-   * {@link Reason#TIMED_OUT}.
+   * Acquires a lock like {@link #acquire(String)}, but stops waiting after {@code timeout} and then
+   * fails with {@link Reason#TIMED_OUT}.
    *
-   * @param timeout more than 0, and at most 30 days
+   * @param timeout the maximum time to wait for the lock, which must be positive and at most 30
+   *     days
    */
   public CompletableFuture<HeldLock> acquire(String name, Duration timeout) {
     requireNonNull(timeout, "timeout must not be null");
@@ -258,30 +283,32 @@ public final class Locks {
   }
 
   /**
-   * Acquires a lock if it has neither a holder nor a waiter.
+   * Acquires a lock if it has neither a holder nor a waiter, without joining its queue.
    *
-   * @return the lock, or empty if it is not free. Fails with a {@link RaftException} if the group
-   *     does not answer within {@code pekko-raft.client.timeout}; a grant that has taken place all
-   *     the same is released
+   * @return a future with the lock, or with an empty value if the lock is not free. It fails with a
+   *     {@link RaftException} if the Raft group does not answer within {@code
+   *     pekko-raft.client.timeout}. If the group granted the lock despite such a failure, the
+   *     client releases it
    */
   public CompletableFuture<Optional<HeldLock>> tryAcquire(String name) {
     return claim(name, false, Optional.empty(), Function.identity());
   }
 
   /**
-   * Describes the holder of a lock and then its waiters, for an operator. Each text begins with the
-   * address of the contender's actor system.
+   * Returns descriptions of a lock's holder and waiters, in queue order, for display to an
+   * operator. Each description starts with the address of the actor system that requested the lock.
    */
   public CompletionStage<List<String>> contenders(String name) {
     return group.read(new GetClaims(requireName(name))).thenApply(Claims::ids);
   }
 
   /**
-   * Closes this client and its copies. Waiters leave their queues and fail. Locks that are still
-   * held are {@linkplain HeldLock#lost lost}. Such a lock goes to the next waiter if its {@link
-   * #withLock} job finishes, or its holder releases it, within 3 s. Otherwise it expires.
+   * Closes this client and all copies that were made with {@link #withTimeToLive}. Waiting requests
+   * are withdrawn and fail. Locks that are still held are reported as {@linkplain HeldLock#lost
+   * lost}. Such a lock passes to the next waiter if its {@link #withLock} job finishes, or its
+   * holder releases it, within 3 seconds. Otherwise the lock expires after its time to live.
    *
-   * @return completes when the client has stopped
+   * @return a stage that completes when the client has stopped
    */
   public CompletionStage<Done> close() {
     actor.tell(new LockClient.Close());
@@ -301,7 +328,7 @@ public final class Locks {
           if (failure != null) {
             result.completeExceptionally(failure);
           } else if (!result.complete(toResult.apply(lock))) {
-            lock.ifPresent(HeldLock::release); // The caller has just given up.
+            lock.ifPresent(HeldLock::release); // The caller has just given up, so release the lock.
           }
         });
     result.whenComplete(

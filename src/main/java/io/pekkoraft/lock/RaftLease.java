@@ -17,17 +17,20 @@ import org.apache.pekko.coordination.lease.LeaseSettings;
 import org.apache.pekko.coordination.lease.javadsl.Lease;
 
 /**
- * Pekko's {@link Lease} on top of {@link Locks}, for the shards of Cluster Sharding. It needs
- * {@code pekko-coordination}, which comes with Pekko Cluster. Each node calls {@link #init}, and
- * has the setting {@code pekko.cluster.sharding.use-lease = "pekko-raft.lease"}. Thread-safe.
+ * An implementation of Pekko's {@link Lease} that uses {@link Locks}, intended for the shards of
+ * Cluster Sharding. It requires {@code pekko-coordination}, which comes with Pekko Cluster. To use
+ * it, call {@link #init} on each node, and set {@code pekko.cluster.sharding.use-lease =
+ * "pekko-raft.lease"}. This class is thread-safe.
  *
- * <p>Do not give a lease to a Cluster Singleton: after a loss, its proxies can stop delivering
- * messages. Let the singleton use {@link Locks#withLock} instead.
+ * <p>Do not use a lease for a Cluster Singleton, because the singleton's proxies can stop
+ * delivering messages after the lease is lost. Let the singleton use {@link Locks#withLock}
+ * instead.
  *
- * <p>The lease is the lock of the same name, and {@code heartbeat-timeout} is its time to live. An
- * election in the locks' group does not end it. An operation fails if the group does not answer: an
- * acquisition after {@code pekko-raft.client.timeout}, and a release after the time to live. The
- * settings {@code heartbeat-interval} and {@code lease-operation-timeout} are not used.
+ * <p>A lease is implemented as the lock with the same name, and the setting {@code
+ * heartbeat-timeout} is the lock's time to live. The lease survives an election in the Raft group
+ * that stores the locks. If that group does not answer, an acquisition fails after {@code
+ * pekko-raft.client.timeout}, and a release fails after the time to live. The settings {@code
+ * heartbeat-interval} and {@code lease-operation-timeout} are not used.
  */
 public final class RaftLease extends Lease {
   private static final String RESOLVER = "pekko.cluster.split-brain-resolver.";
@@ -45,17 +48,21 @@ public final class RaftLease extends Lease {
   private final LeaseSettings settings;
   private final LocksOfSystem registered;
 
-  /** The lock after the last operation, which the next one waits for. It never fails. */
+  /**
+   * The lock that this lease holds after its latest acquisition or release, or empty if it holds no
+   * lock. The next operation waits for this future, so operations run one at a time. The future
+   * never fails.
+   */
   private CompletableFuture<Optional<HeldLock>> current =
       CompletableFuture.completedFuture(Optional.empty());
 
   private volatile Consumer<Optional<Throwable>> onLost = cause -> {};
 
   /**
-   * Pekko calls this constructor.
+   * Creates a lease. This constructor is called by Pekko, not by the application.
    *
-   * @throws IllegalArgumentException if {@code heartbeat-timeout} is not from 3 s to 2 minutes, or
-   *     if the split brain resolver is set to use this class
+   * @throws IllegalArgumentException if {@code heartbeat-timeout} is not between 3 seconds and 2
+   *     minutes, or if the split brain resolver is configured to use this class
    */
   public RaftLease(LeaseSettings settings, ExtendedActorSystem system) {
     refuseLeaseMajority(system.settings().config());
@@ -65,10 +72,12 @@ public final class RaftLease extends Lease {
   }
 
   /**
-   * Lets the leases of this actor system use {@code locks}. Until then, they can't be acquired.
+   * Makes the leases of an actor system use {@code locks}. The leases cannot be acquired until this
+   * method has been called.
    *
-   * @throws IllegalArgumentException if the split brain resolver is set to use this class
-   * @throws IllegalStateException if the leases use other locks already
+   * @throws IllegalArgumentException if the split brain resolver is configured to use this class
+   * @throws IllegalStateException if this method has already been called for the actor system with
+   *     a different {@link Locks} instance
    */
   public static void init(ActorSystem<?> system, Locks locks) {
     requireNonNull(system, "system must not be null");
@@ -110,7 +119,10 @@ public final class RaftLease extends Lease {
     return acquire(cause -> {});
   }
 
-  /** If the lease is held already, it stays so, and {@code onLost} replaces the former callback. */
+  /**
+   * Acquires the lease if it is free. If this instance already holds the lease, it keeps the lease,
+   * and {@code onLost} replaces the previous callback.
+   */
   @Override
   public synchronized CompletionStage<Boolean> acquire(Consumer<Optional<Throwable>> onLost) {
     this.onLost = requireNonNull(onLost, "onLost must not be null");
@@ -140,7 +152,10 @@ public final class RaftLease extends Lease {
             });
   }
 
-  /** A lease that was lost expires instead, because its owner may still be stopping. */
+  /**
+   * Releases the lease. A lease that has already been lost is left to expire instead, because its
+   * owner may still be stopping.
+   */
   @Override
   public synchronized CompletionStage<Boolean> release() {
     var released =

@@ -6,22 +6,35 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * How long the group keeps a claim without a renewal, and the times that follow for its client.
+ * The time to live of a lock, and the client's renewal interval and validity period, which are
+ * derived from it. The time to live is how long the Raft group keeps a <em>claim</em> (a holder's
+ * or a waiter's request for the lock) that is not renewed.
  *
- * <p>The group's timer starts after the client has sent its request. So a client that counts from
- * before the request gives up first, if it allows for a slow clock of its own and a fast one of the
- * group (Gray and Cheriton, "Leases", 1989). With 15 s and a drift of 5 %, a holder renews every 3
- * s and gives up after 12.2 s. It then has at least 1.4 s to stop its work.
+ * <p>A holder must stop relying on its lock before the group grants it to another caller. The group
+ * starts its timer after the client has sent its request. A client that measures from just before
+ * the request therefore gives up first, provided that it allows for its own clock being slow and
+ * the group's clock being fast (Gray and Cheriton, "Leases", 1989).
+ *
+ * <p>For example, with a time to live of 15 s and a drift of 5%, a holder renews every 3 s, and
+ * gives up 12.2 s after it sent its last confirmed renewal. It then has at least 1.4 s to stop its
+ * work.
  *
  * @param maxClockDrift the fraction by which a monotonic clock may be too fast or too slow
  */
 record TimeToLive(Duration duration, double maxClockDrift) {
   static final Duration DEFAULT = Duration.ofSeconds(15);
 
-  /** Leaves 1.8 s for an election, and for the second after which a client asks another peer. */
+  /**
+   * The minimum time to live. It leaves 1.8 s for a renewal, which must cover an election and the
+   * one second after which a client retries with another peer.
+   */
   static final Duration MIN = Duration.ofSeconds(3);
 
-  /** Also the wait after a restore. A release that lowers it must keep that wait. */
+  /**
+   * The maximum time to live. It is also the period after a restore from a backup in which no lock
+   * is granted. A future version that lowers the maximum must not shorten that period, because
+   * locks granted by an older version may last this long.
+   */
   static final Duration MAX = Duration.ofMinutes(2);
 
   private static final double SHARE_FOR_STOPPING = 0.1;
@@ -45,13 +58,19 @@ record TimeToLive(Duration duration, double maxClockDrift) {
     }
   }
 
-  /** How long after it has sent a confirmed request a client may rely on its claim. */
+  /**
+   * Returns how long a client may rely on its claim, in nanoseconds from the time at which it sent
+   * a request that the group has confirmed.
+   */
   long validNanos() {
     var certain = duration.toNanos() * (1 - maxClockDrift) / (1 + maxClockDrift);
     return (long) (certain * (1 - SHARE_FOR_STOPPING));
   }
 
-  /** How long after it has sent a confirmed request a client sends the next one. */
+  /**
+   * Returns when a client sends the next renewal, in nanoseconds from the time at which it sent a
+   * request that the group has confirmed.
+   */
   long renewAfterNanos() {
     return validNanos() / 4;
   }

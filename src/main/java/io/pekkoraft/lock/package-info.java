@@ -4,7 +4,8 @@
  * same locks to Cluster Sharding.
  *
  * <p>The package uses only the public API of Pekko Raft, so it is also an example of an application
- * with timers and notifications. Read {@code LockMachine} first, and then {@code Claimant}.
+ * with timers and notifications. To study it, read the state machine {@code LockMachine} first, and
+ * then {@code Claimant}, the client-side actor that acquires and renews a lock for one caller.
  */
 @NullMarked
 package io.pekkoraft.lock;

@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A read model in the event store: one or more tables of rows, which are sorted by their keys. The
- * projection of the same name fills it, and any node reads it. This object only declares it, so it
- * is usually a constant:
+ * Declares a view, which is a read model in the event store that consists of one or more tables of
+ * rows, sorted by key. The projection with the same name fills the view, and any node can read it.
+ * This object is only the declaration and holds no rows, so it is usually a constant:
  *
  * <pre>{@code
  * record Customer(String email, long cents) implements CborSerializable {}
@@ -17,18 +17,23 @@ import java.util.stream.Stream;
  * static final View<Customer> CUSTOMERS = View.of("customers", Customer.class).withIndex(EMAIL);
  * }</pre>
  *
- * <p>Such a view has one table, which needs no name. A view can also have named {@link ViewTable}s,
- * beside that one or in its place. All its tables change in one commit.
+ * <p>The view in this example has a single table, called the <em>unnamed table</em>. A view can
+ * also have named {@link ViewTable}s, in addition to the unnamed table or instead of it. Changes to
+ * all tables of a view are committed atomically.
  *
- * <p>A key may have 1024 bytes. Rows use Pekko's serialization, and may have 95 KiB with the
- * default of {@code pekko-raft.proposals.max-command-size}. Immutable.
+ * <p>A key may be up to 1024 bytes long. Rows are stored with Pekko's serialization, and may be up
+ * to 95 KiB with the default value of {@code pekko-raft.proposals.max-command-size}. This class is
+ * immutable.
  *
- * @param <R> the type of the rows in the unnamed table; {@code Void} if there is none
+ * @param <R> the row type of the unnamed table, or {@code Void} if the view has no unnamed table
  */
 public final class View<R> {
   private static final int MAX_NAMED_TABLES = 32;
 
-  /** Of all tables together. Each commit names them. */
+  /**
+   * The maximum number of indexes in all tables of a view together. The number is limited because
+   * each commit to the view lists the indexes.
+   */
   private static final int MAX_INDEXES = 128;
 
   private final String name;
@@ -49,9 +54,10 @@ public final class View<R> {
   }
 
   /**
-   * Declares a view with one unnamed table, whose keys are texts, and which has no secondary index.
+   * Declares a view with one unnamed table, which has string keys and no secondary index.
    *
-   * @param name 1 to 128 ASCII letters, digits, dots, hyphens or underscores
+   * @param name the name of the view, which consists of 1 to 128 ASCII letters, digits, dots,
+   *     hyphens or underscores
    * @throws IllegalArgumentException if the name is invalid
    */
   public static <R> View<R> of(String name, Class<R> rowType) {
@@ -59,19 +65,24 @@ public final class View<R> {
   }
 
   /**
-   * Declares a view that has only the tables which {@link #withTable} adds.
+   * Declares a view without an unnamed table. Add its tables with {@link #withTable}.
    *
-   * @throws IllegalArgumentException if the name is invalid
+   * @throws IllegalArgumentException if the name is invalid; see {@link #of(String, Class)}
    */
   public static View<Void> of(String name) {
     return new View<>(name, Optional.empty(), List.of(), 1);
   }
 
   /**
-   * Adds a table. If a later release adds it, that must raise the version. The table then begins
-   * empty, and the status says that it lacks the earlier events until the view is rebuilt.
+   * Returns a copy of this view with an additional named table.
    *
-   * @throws IllegalArgumentException if the view has a table of that name, or 32 named tables
+   * <p>If a new release of the application adds a table to an existing view, it must also raise the
+   * {@linkplain #withVersion version}. The new table then starts empty, and until the view is
+   * rebuilt from all events, the projection's status reports that the table is missing the earlier
+   * events.
+   *
+   * @throws IllegalArgumentException if the view already has a table with that name, or already has
+   *     32 named tables
    */
   public View<R> withTable(ViewTable<?> table) {
     if (named.size() == MAX_NAMED_TABLES
@@ -92,27 +103,37 @@ public final class View<R> {
         name, unnamed, Stream.concat(named.stream(), Stream.of(table)).toList(), version);
   }
 
-  /** Sets the types of the keys in the unnamed table: see {@link ViewTable#withKey}. */
+  /**
+   * Returns a copy of this view whose unnamed table has keys of the given types. See {@link
+   * ViewTable#withKey}.
+   */
   public View<R> withKey(Class<?>... parts) {
     return new View<>(name, Optional.of(unnamed().withKey(parts)), named, version);
   }
 
-  /** Adds an index to the unnamed table: see {@link ViewTable#withIndex}. */
+  /**
+   * Returns a copy of this view whose unnamed table has an additional secondary index. See {@link
+   * ViewTable#withIndex}.
+   */
   public View<R> withIndex(ViewIndex<R, ?> index) {
     return new View<>(name, Optional.of(unnamed().withIndex(index)), named, version);
   }
 
   /**
-   * Sets the version, which is 1 by default. Raise it in each release that changes the tables or
-   * the fields of their rows, or corrects the handler. During a rolling deployment, an instance of
-   * an older version then waits at a row that a newer one has written, instead of dropping the
-   * fields that it does not know. It also takes no part in a rebuild. Readers ignore the version.
+   * Returns a copy of this view with the given version. The default version is 1. Raise the version
+   * in each release of the application that changes the tables or the fields of their rows, or that
+   * corrects the projection's handler.
    *
-   * <p>A projection refuses to start if its tables or their fields differ from those of another
-   * release with the same version. It can't see a change inside an {@code Object}, a map or a JSON
-   * tree, or one that only a serializer makes.
+   * <p>The version protects rows during a rolling deployment. A projection instance with an older
+   * version waits when it reaches a row that a newer version has written, instead of overwriting
+   * the row and losing the new fields. Such an instance also does not take part in a rebuild of the
+   * view. Readers ignore the version.
    *
-   * @throws IllegalArgumentException if the version is below 1
+   * <p>A projection fails to start if its tables or their fields differ from those of another
+   * release with the same version. This check cannot detect a change inside an {@code Object}, a
+   * map or a JSON tree, or a change that is made only in a serializer.
+   *
+   * @throws IllegalArgumentException if the version is less than 1
    */
   public View<R> withVersion(int version) {
     if (version < 1) {
@@ -122,32 +143,34 @@ public final class View<R> {
     return new View<>(name, unnamed, named, version);
   }
 
-  /** A query for all rows of the unnamed table: see {@link ViewTable#byKey}. */
+  /**
+   * Returns a query for all rows of the unnamed table, in key order. See {@link ViewTable#byKey}.
+   */
   public ViewQuery<R, Object> byKey() {
     return unnamed().byKey();
   }
 
-  /** A query by an index of the unnamed table: see {@link ViewTable#by}. */
+  /** Returns a query that uses a secondary index of the unnamed table. See {@link ViewTable#by}. */
   public <V> ViewQuery<R, V> by(ViewIndex<R, V> index) {
     return unnamed().by(index);
   }
 
-  /** The name, which is also that of the view's projection. */
+  /** Returns the name of the view, which is also the name of the projection that fills it. */
   public String name() {
     return name;
   }
 
-  /** See {@link #withVersion}. */
+  /** Returns the version of the view, which is 1 unless it was set with {@link #withVersion}. */
   public int version() {
     return version;
   }
 
-  /** The secondary indexes of the unnamed table, in the order of their declaration. */
+  /** Returns the secondary indexes of the unnamed table, in the order of their declaration. */
   public List<ViewIndex<R, ?>> indexes() {
     return unnamed.map(ViewTable::indexes).orElse(List.of());
   }
 
-  /** All tables. The unnamed one comes first. */
+  /** Returns all tables of the view. If there is an unnamed table, it comes first. */
   public List<ViewTable<?>> tables() {
     return Stream.concat(unnamed.stream(), named.stream()).toList();
   }

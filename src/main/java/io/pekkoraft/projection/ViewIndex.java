@@ -14,19 +14,24 @@ import org.apache.pekko.annotation.InternalApi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A secondary index of a table in a {@link View}, which finds rows by values that are computed from
- * each. Many rows may have the same value, and a row whose value is null is left out. Immutable.
+ * Declares a secondary index for a table of a {@link View} (a read model in the event store). The
+ * index finds rows by a value that a function computes from each row. Many rows may have the same
+ * value, and a row whose value is null is not indexed. This class is immutable.
  *
- * <p>The store knows an index by its name and type. When you change how the value is computed, also
- * change the name, so that the index is filled again. Otherwise the projection refuses to start, if
- * the change affects one of the first or last rows of the table (about 128 KiB of each). The
- * function gets the row as its serializer reads it back, and must depend on nothing else.
+ * <p>The function receives the row as it is after serialization and deserialization, and must not
+ * depend on anything except the row.
  *
- * <p>A name has 1 to 64 ASCII letters, digits, dots, hyphens or underscores. A value may have 1024
- * bytes with all its parts, and a row may have 1000 values in one index.
+ * <p>The event store identifies an index by its name and value type. When you change how the value
+ * is computed, also change the name, so that the index is filled again from the existing rows. If
+ * you keep the name, the projection fails to start, but only if the change affects one of the rows
+ * that it checks: about 128 KiB at the start of the table and about 128 KiB at its end.
+ *
+ * <p>The name of an index consists of 1 to 64 ASCII letters, digits, dots, hyphens or underscores.
+ * An indexed value may be up to 1024 bytes long, including all parts of a compound value. A row may
+ * have up to 1000 values in one index.
  *
  * @param <R> the type of the rows
- * @param <V> the type of the values; {@code Object} for a compound index
+ * @param <V> the type of the indexed values, or {@code Object} for a compound index
  */
 public final class ViewIndex<R, V> {
   private final String name;
@@ -64,49 +69,61 @@ public final class ViewIndex<R, V> {
     this.parts = parts;
   }
 
-  /** An index on a text. It sorts by code points, so case matters. */
+  /**
+   * Declares an index on a string. Strings are sorted by Unicode code point, so the index is
+   * case-sensitive.
+   */
   public static <R> ViewIndex<R, String> text(String name, Function<R, @Nullable String> value) {
     return new ViewIndex<>(name, List.of(new Part<>(ValueType.TEXT, false, value)));
   }
 
   /**
-   * An index on a finite number of any of Java's types. It compares decimal values, so {@code 5},
-   * {@code 5L} and {@code new BigDecimal("5.00")} are equal.
+   * Declares an index on a number, which may have any of Java's numeric types and must be finite.
+   * Numbers are compared by their decimal value, so {@code 5}, {@code 5L} and {@code new
+   * BigDecimal("5.00")} are equal.
    */
   public static <R> ViewIndex<R, Number> number(String name, Function<R, @Nullable Number> value) {
     return new ViewIndex<>(name, List.of(new Part<>(ValueType.NUMBER, false, value)));
   }
 
-  /** An index on an instant, to the nanosecond. */
+  /** Declares an index on an instant, with nanosecond precision. */
   public static <R> ViewIndex<R, Instant> instant(
       String name, Function<R, @Nullable Instant> value) {
     return new ViewIndex<>(name, List.of(new Part<>(ValueType.INSTANT, false, value)));
   }
 
   /**
-   * An index with several texts for a row, such as its tags. A query delivers and counts a row
-   * once, at the first of its values that the query selects. In Scala, pass {@code _.tags.asJava}.
+   * Declares an index in which a row can have several strings, such as its tags. A query returns
+   * and counts such a row only once, at the position of the first of its values that the query
+   * selects. In Scala, pass a function such as {@code _.tags.asJava}.
    */
   public static <R> ViewIndex<R, String> texts(
       String name, Function<R, @Nullable Iterable<String>> values) {
     return new ViewIndex<>(name, List.of(new Part<>(ValueType.TEXT, true, values)));
   }
 
-  /** Like {@link #texts}, for numbers. */
+  /**
+   * Declares an index in which a row can have several numbers. Queries behave as described for
+   * {@link #texts}.
+   */
   public static <R> ViewIndex<R, Number> numbers(
       String name, Function<R, @Nullable Iterable<? extends Number>> values) {
     return new ViewIndex<>(name, List.of(new Part<>(ValueType.NUMBER, true, values)));
   }
 
-  /** Like {@link #texts}, for instants. */
+  /**
+   * Declares an index in which a row can have several instants. Queries behave as described for
+   * {@link #texts}.
+   */
   public static <R> ViewIndex<R, Instant> instants(
       String name, Function<R, @Nullable Iterable<Instant>> values) {
     return new ViewIndex<>(name, List.of(new Part<>(ValueType.INSTANT, true, values)));
   }
 
   /**
-   * An index on several columns. It sorts by the first, then by the second, and so on. A query
-   * fixes its first parts with {@link ViewQuery#within}, and ranges over the next.
+   * Declares an index on several columns, called its <em>parts</em>. The index is sorted by the
+   * first part, then by the second, and so on. A query gives exact values for the leading parts
+   * with {@link ViewQuery#within}, and can select a range of the next part.
    *
    * <pre>{@code
    * ViewIndex.compound(
@@ -115,10 +132,12 @@ public final class ViewIndex<R, V> {
    *     ViewIndex.instant("placed-at", Order::placedAt))
    * }</pre>
    *
-   * <p>A row is left out only if its first part is null. A later null sorts last and fulfills no
-   * condition, as in PostgreSQL. If parts have several values, the row has each combination.
+   * <p>A row is omitted from the index only if its first part is null. A null in a later part sorts
+   * last and matches no condition, as in PostgreSQL. If parts have several values, the row is
+   * indexed under each combination of them.
    *
-   * @param parts 2 to 8. The table need not declare them, and their names are not stored
+   * @param parts 2 to 8 indexes that define the parts. They do not have to be added to the table,
+   *     and their names are not stored
    * @throws IllegalArgumentException if the number of parts is out of range
    */
   @SafeVarargs
@@ -134,17 +153,23 @@ public final class ViewIndex<R, V> {
     return new ViewIndex<>(name, Collections.unmodifiableList(all));
   }
 
-  /** The name, which is unique in its table. */
+  /** Returns the name of the index, which is unique within its table. */
   public String name() {
     return name;
   }
 
-  /** The name and the types, such as {@code email:text} or {@code by-tag:text[]+instant}. */
+  /**
+   * Returns the id of the index, which consists of its name and the types of its parts, such as
+   * {@code email:text} or {@code by-tag:text[]+instant}.
+   */
   public String id() {
     return id;
   }
 
-  /** For the library: the values of a row for each part, without nulls. */
+  /**
+   * Returns one list for each part of the index, with the row's non-null values for that part. This
+   * method is for internal use by the library.
+   */
   @InternalApi
   public List<List<Object>> valuesOf(R row) {
     return parts.stream().map(part -> part.valuesOf(row)).toList();

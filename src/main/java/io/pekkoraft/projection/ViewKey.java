@@ -9,20 +9,25 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The key of a row in a table that declares the types of its keys with {@link ViewTable#withKey},
- * like a primary key of several columns. Keys sort by their first part, then by the second, and so
- * on. No part needs padding or a separator.
+ * The key of a row in a view table that declares its key types with {@link ViewTable#withKey}. A
+ * key consists of one or more parts, like a primary key with several columns. Keys are sorted by
+ * their first part, then by the second, and so on, so you do not need to pad the parts or join them
+ * with a separator.
  *
  * <pre>{@code
  * lines.put(ViewKey.of(orderId, 3), line);
  * }</pre>
  *
- * @param parts each is a {@code String}, a finite {@code Number} or an {@code Instant}. A number
- *     becomes a {@code BigDecimal}, so that {@code 5}, {@code 5L} and {@code 5.0} are the same key
+ * @param parts the parts of the key, each of which is a {@code String}, a finite {@code Number} or
+ *     an {@code Instant}. A number is converted to a {@code BigDecimal}, so that {@code 5}, {@code
+ *     5L} and {@code 5.0} are the same key
  */
 public record ViewKey(List<Object> parts) {
   /**
-   * @throws IllegalArgumentException if a part has another type
+   * Creates a key, and converts its numbers to {@code BigDecimal}.
+   *
+   * @throws IllegalArgumentException if a part is not a {@code String}, a finite {@code Number} or
+   *     an {@code Instant}
    */
   public ViewKey {
     var normalized = parts.toArray();
@@ -33,27 +38,30 @@ public record ViewKey(List<Object> parts) {
     parts = List.of(normalized);
   }
 
-  /** The key with these parts. */
+  /** Creates a key with the given parts. */
   public static ViewKey of(Object... parts) {
     return new ViewKey(Arrays.asList(parts));
   }
 
-  /** The part at a position from 0, which must be a text. */
+  /** Returns the part at a zero-based position. The part must be a string. */
   public String text(int position) {
     return (String) parts.get(position);
   }
 
-  /** The part at a position from 0, which must be a number. */
+  /** Returns the part at a zero-based position. The part must be a number. */
   public BigDecimal number(int position) {
     return (BigDecimal) parts.get(position);
   }
 
-  /** The part at a position from 0, which must be an instant. */
+  /** Returns the part at a zero-based position. The part must be an instant. */
   public Instant instant(int position) {
     return (Instant) parts.get(position);
   }
 
-  /** The only part, or all of them as in {@code (order-7, 3)}. */
+  /**
+   * Returns the text of the part if the key has only one part, and otherwise all parts in the form
+   * {@code (order-7, 3)}.
+   */
   @Override
   public String toString() {
     return parts.size() == 1

@@ -11,8 +11,11 @@ import org.apache.pekko.annotation.InternalApi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects a range of a table's keys or of one index, and a direction. {@code byKey} and {@code by}
- * select all rows, and each condition narrows that. Immutable.
+ * A query for the rows of one table of a {@link View}. It selects a range of the table's keys or of
+ * one secondary index, in ascending or descending order. Start with {@link ViewTable#byKey} or
+ * {@link ViewTable#by}, which select all rows of the table or the index, and add conditions to
+ * narrow the range. Run the query with a {@code ViewReader} or a {@code ViewTransaction}. This
+ * class is immutable.
  *
  * <pre>{@code
  * ORDERS.by(PLACED_AT).atLeast(monday).below(saturday)
@@ -20,18 +23,24 @@ import org.jspecify.annotations.Nullable;
  * LINES.byKey().within("order-7")
  * }</pre>
  *
- * <p>Of a compound key or index, a condition concerns the first part that {@link #within} has not
- * fixed. If a value does not have the type of its part, the method throws an {@link
- * IllegalArgumentException}.
+ * <p>A compound key or index has several parts (columns). A condition applies to the first part for
+ * which {@link #within} has not given a value. A method throws an {@link IllegalArgumentException}
+ * if its value does not have the type of that part.
  *
  * @param <R> the type of the rows
- * @param <V> the type of the values in its conditions
+ * @param <V> the type of the values in the query's conditions
  */
 public final class ViewQuery<R, V> {
   private final Parts<R> parts;
   private final List<ValueType> types;
 
-  /** The query as the library reads it. */
+  /**
+   * The components of a query, for internal use by the library.
+   *
+   * @param index the id of the queried index, or empty for a query by key
+   * @param fixed the values that were passed to {@link ViewQuery#within}, where an empty element
+   *     stands for null
+   */
   @InternalApi
   @ApiMayChange
   public record Parts<R>(
@@ -42,7 +51,7 @@ public final class ViewQuery<R, V> {
       boolean isDescending,
       Optional<String> pageToken) {}
 
-  /** How a condition compares. */
+  /** The comparison operator of a condition, for internal use by the library. */
   @InternalApi
   public enum Operator {
     AT_LEAST,
@@ -62,12 +71,12 @@ public final class ViewQuery<R, V> {
   }
 
   /**
-   * Selects the rows whose compound key or value begins with these parts. Conditions that follow
-   * concern the next part.
+   * Selects the rows whose compound key or compound index value starts with the given parts.
+   * Conditions that are added afterward apply to the next part.
    *
-   * @param firstParts in an index, a part after the first may be null, which selects the rows that
-   *     lack it
-   * @throws IllegalStateException if the query has a condition already
+   * @param firstParts the values of the leading parts. In a query by index, any part except the
+   *     first may be null, which selects the rows that have no value for that part
+   * @throws IllegalStateException if the query already has a condition
    */
   public ViewQuery<R, Object> within(@Nullable Object... firstParts) {
     if (!parts.conditions().isEmpty()) {
@@ -85,35 +94,36 @@ public final class ViewQuery<R, V> {
     return with(List.copyOf(fixed), parts.conditions(), parts.isDescending(), parts.pageToken());
   }
 
-  /** Selects the rows with this value. */
+  /** Selects the rows whose key or indexed value is equal to {@code value}. */
   public ViewQuery<R, V> equalTo(V value) {
     return atLeast(value).atMost(value);
   }
 
-  /** Selects the rows with this value or a greater one. */
+  /** Selects the rows whose key or indexed value is greater than or equal to {@code value}. */
   public ViewQuery<R, V> atLeast(V value) {
     return and(Operator.AT_LEAST, value);
   }
 
-  /** Selects the rows with a greater value. */
+  /** Selects the rows whose key or indexed value is greater than {@code value}. */
   public ViewQuery<R, V> above(V value) {
     return and(Operator.ABOVE, value);
   }
 
-  /** Selects the rows with this value or a smaller one. */
+  /** Selects the rows whose key or indexed value is less than or equal to {@code value}. */
   public ViewQuery<R, V> atMost(V value) {
     return and(Operator.AT_MOST, value);
   }
 
-  /** Selects the rows with a smaller value. */
+  /** Selects the rows whose key or indexed value is less than {@code value}. */
   public ViewQuery<R, V> below(V value) {
     return and(Operator.BELOW, value);
   }
 
   /**
-   * Selects the rows whose text begins with a prefix.
+   * Selects the rows whose key or indexed value is a string that starts with {@code prefix}.
    *
-   * @throws IllegalArgumentException for a number or an instant
+   * @throws IllegalArgumentException if the prefix, or the part with which it is compared, is not a
+   *     string
    */
   public ViewQuery<R, V> startingWith(V prefix) {
     if (!(prefix instanceof String)) {
@@ -123,24 +133,24 @@ public final class ViewQuery<R, V> {
     return and(Operator.PREFIX, prefix);
   }
 
-  /** Delivers the last row first. */
+  /** Returns a query that delivers the same rows in descending order. */
   public ViewQuery<R, V> descending() {
     return with(parts.fixed(), parts.conditions(), true, parts.pageToken());
   }
 
   /**
-   * Continues after a page of the same query. The token may come from a client: no token selects a
-   * row that the conditions exclude.
+   * Returns a query that continues after an earlier page of the same query. The token may come from
+   * an untrusted client, because no token can select a row that the query's conditions exclude.
    *
-   * @param pageToken from that page. It needs no escaping in a URL, but it is not encrypted: anyone
-   *     who has it can read the key and the indexed value of the next row. If these are
-   *     confidential, keep the token out of URLs and logs
+   * @param pageToken the {@code nextPageToken} of the earlier page. The token needs no escaping in
+   *     a URL, but it is not encrypted: anyone who has it can read the key and the indexed value of
+   *     the next row. If these are confidential, keep the token out of URLs and logs
    */
   public ViewQuery<R, V> after(String pageToken) {
     return with(parts.fixed(), parts.conditions(), parts.isDescending(), Optional.of(pageToken));
   }
 
-  /** For the library. */
+  /** Returns the components of this query. This method is for internal use by the library. */
   @InternalApi
   public Parts<R> parts() {
     return parts;
@@ -152,7 +162,11 @@ public final class ViewQuery<R, V> {
     return with(parts.fixed(), List.copyOf(conditions), parts.isDescending(), parts.pageToken());
   }
 
-  /** A value of another type would silently select no row. */
+  /**
+   * Checks that a value has the type of the key or index part at {@code position}, and returns the
+   * value in normalized form. Without this check, a value of the wrong type would silently select
+   * no rows.
+   */
   private Object checked(int position, @Nullable Object value) {
     Objects.requireNonNull(value, "The value of a condition must not be null");
     if (position >= types.size() || !types.get(position).has(value)) {

@@ -1,21 +1,23 @@
 package io.pekkoraft.projection;
 
 /**
- * A row of a {@link View} with its key.
+ * A row of a {@link View} together with its key, as returned by a query.
  *
- * @param compoundKey the parts of the key. A key that is a text has one
+ * @param compoundKey the key of the row. A plain string key is represented as a key with one part
+ * @param value the row
  * @param <R> the type of the rows
  */
 public record ViewRow<R>(ViewKey compoundKey, R value) {
-  /** A row whose key is a text. */
+  /** Creates a row with a string key. */
   public ViewRow(String key, R value) {
     this(ViewKey.of(key), value);
   }
 
   /**
-   * The key of a row in a table whose keys are texts.
+   * Returns the key of the row, for a table whose keys are strings.
    *
-   * @throws IllegalStateException for any other key, of which {@link #compoundKey} has the parts
+   * @throws IllegalStateException if the key is not a single string. Use {@link #compoundKey} for
+   *     such a key
    */
   public String key() {
     if (compoundKey.parts().size() == 1 && compoundKey.parts().get(0) instanceof String text) {

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * One of several tables of a {@link View}, with its own type of rows, keys and indexes. This object
- * only declares it, so it is usually a constant. Immutable.
+ * Declares one table of a {@link View} (a read model in the event store). Each table has its own
+ * row type, key types and secondary indexes. This object is only the declaration and holds no rows,
+ * so it is usually a constant. This class is immutable.
  *
  * <pre>{@code
  * static final ViewTable<Order> ORDERS = ViewTable.of("orders", Order.class).withIndex(BY_CUSTOMER);
@@ -37,9 +38,10 @@ public final class ViewTable<R> {
   }
 
   /**
-   * Declares a table whose keys are texts, without secondary indexes.
+   * Declares a table that has string keys and no secondary index.
    *
-   * @param name 1 to 64 ASCII letters, digits, dots, hyphens or underscores
+   * @param name the name of the table, which consists of 1 to 64 ASCII letters, digits, dots,
+   *     hyphens or underscores
    * @throws IllegalArgumentException if the name is invalid
    */
   public static <R> ViewTable<R> of(String name, Class<R> rowType) {
@@ -52,12 +54,14 @@ public final class ViewTable<R> {
   }
 
   /**
-   * Sets the types of the parts of each {@link ViewKey}. A key of other types is refused. Once the
-   * projection has started, only a rebuild can change them.
+   * Returns a copy of this table whose keys are {@link ViewKey}s with parts of the given types. The
+   * table rejects a key with other types. Once the view's projection has started, the key types can
+   * be changed only by rebuilding the view.
    *
-   * @param parts 1 to 8 of {@code String}, {@code Instant} and the classes of numbers, which are
-   *     all alike
-   * @throws IllegalArgumentException for another class or number of classes
+   * @param parts 1 to 8 classes, each of which is {@code String}, {@code Instant} or a numeric
+   *     class. All numeric classes are equivalent
+   * @throws IllegalArgumentException if a class is not supported, or the number of classes is out
+   *     of range
    */
   public ViewTable<R> withKey(Class<?>... parts) {
     var types = Stream.of(parts).flatMap(part -> ValueType.of(part).stream()).toList();
@@ -73,11 +77,14 @@ public final class ViewTable<R> {
   }
 
   /**
-   * Adds a secondary index. If the table already has rows, its projection fills the index from
-   * them, and queries by that index fail until it is complete. So query it only from the next
-   * release on.
+   * Returns a copy of this table with an additional secondary index.
    *
-   * @throws IllegalArgumentException if the table has an index of that name, or 16 indexes
+   * <p>If the table already has rows, the view's projection fills the index from them, and queries
+   * that use the index fail until it is complete. In that case, add the index in one release of the
+   * application, and start to query it in the next release.
+   *
+   * @throws IllegalArgumentException if the table already has an index with that name, or already
+   *     has 16 indexes
    */
   public ViewTable<R> withIndex(ViewIndex<R, ?> index) {
     if (indexes.size() == MAX_INDEXES
@@ -97,14 +104,17 @@ public final class ViewTable<R> {
     return new ViewTable<>(name, rowType, keyType, all);
   }
 
-  /** A query for all rows, in the order of their keys. Texts sort by their code points. */
+  /**
+   * Returns a query for all rows of this table, in key order. Strings are sorted by Unicode code
+   * point.
+   */
   public ViewQuery<R, Object> byKey() {
     return new ViewQuery<>(this, Optional.empty(), keyType.parts());
   }
 
   /**
-   * A query for all rows that have a value in an index, in the order of the values and then of the
-   * keys.
+   * Returns a query for all rows that have a value in the given index, sorted by that value and
+   * then by key.
    *
    * @throws IllegalArgumentException if this table does not declare the index
    */
@@ -116,22 +126,28 @@ public final class ViewTable<R> {
     return new ViewQuery<>(this, Optional.of(index.id()), index.types());
   }
 
-  /** The name, which is empty for the table that {@link View#of(String, Class)} declares. */
+  /**
+   * Returns the name of the table. The name is empty for the unnamed table that {@link
+   * View#of(String, Class)} declares.
+   */
   public String name() {
     return name;
   }
 
-  /** The class of the rows. */
+  /** Returns the class of the rows. */
   public Class<R> rowType() {
     return rowType;
   }
 
-  /** The types of the parts of a key, such as {@code text} or {@code text+number}. */
+  /**
+   * Returns a description of the types of the key's parts, such as {@code text} or {@code
+   * text+number}.
+   */
   public String keyType() {
     return keyType.toString();
   }
 
-  /** The secondary indexes, in the order of their declaration. */
+  /** Returns the secondary indexes of the table, in the order of their declaration. */
   public List<ViewIndex<R, ?>> indexes() {
     return indexes;
   }

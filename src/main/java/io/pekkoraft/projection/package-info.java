@@ -1,6 +1,7 @@
 /**
- * Declares views, their secondary indexes and their queries, for Java and Scala. The packages
- * {@code javadsl} and {@code scaladsl} fill and read them.
+ * Declarations of views, their secondary indexes and their queries, shared by the Java and Scala
+ * APIs. A view is a read model that a projection maintains in the event store. The subpackages
+ * {@code javadsl} and {@code scaladsl} contain the classes that fill and read views.
  */
 @NullMarked
 package io.pekkoraft.projection;

@@ -23,9 +23,10 @@ import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A request that a client sends to a single peer. Each request gets one reply, unless the peer
- * stops first. An error is a {@link RaftException}, whose type tells whether the request may have
- * taken effect. {@code RaftGroup} and {@code RaftClient} send these requests to the right peer.
+ * A request that a client sends to a single peer (one member of a Raft group). Each request
+ * receives one reply, unless the peer stops first. An error reply is a {@link RaftException}, whose
+ * type indicates whether the request may have taken effect. Most applications use {@code RaftGroup}
+ * or {@code RaftClient}, which send these requests to the right peer.
  */
 @ApiMayChange
 public sealed interface ClientMessage extends RaftMessage {
@@ -34,7 +35,7 @@ public sealed interface ClientMessage extends RaftMessage {
    * other peer replies with {@link RaftException.NotLeader}.
    */
   sealed interface Request<R> extends ClientMessage {
-    /** Receives the result, or a {@link RaftException}. */
+    /** Returns the actor that receives the result, or a {@link RaftException}. */
     ActorRef<StatusReply<R>> replyTo();
   }
 
@@ -57,23 +58,27 @@ public sealed interface ClientMessage extends RaftMessage {
    * @param <A> the type of the reply
    */
   sealed interface ReadRequest<A> extends Request<A> {
-    /** The query for the state machine. */
+    /** Returns the query for the state machine. */
     Query<?> query();
 
-    /** The consistency of the read, which determines whether it may miss recent writes. */
+    /**
+     * Returns the consistency of the read, which determines whether the read may miss recent
+     * writes.
+     */
     ReadConsistency consistency();
 
     /**
-     * Creates the reply from the result of the state machine.
+     * Creates the reply from the result of the state machine. This method is for internal use by
+     * the library.
      *
-     * @param index the last log entry that the state includes
+     * @param index the index of the last log entry that the queried state includes
      */
     @InternalApi
     Object answer(Object result, LogIndex index);
   }
 
   /**
-   * A query whose reply is the result alone.
+   * A query whose reply contains only the result, without a log index.
    *
    * @param consistency determines whether the read may miss recent writes
    */
@@ -85,7 +90,7 @@ public sealed interface ClientMessage extends RaftMessage {
       Objects.requireNonNull(replyTo, "replyTo must not be null");
     }
 
-    /** A linearizable read. */
+    /** Creates a request for a linearizable read. */
     public Read(Query<R> query, ActorRef<StatusReply<R>> replyTo) {
       this(query, ReadConsistency.linearizable(), replyTo);
     }
@@ -116,11 +121,13 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Asks any peer for the next notifications, on behalf of {@code RaftGroup.subscribe}. If the peer
-   * has none, it waits for them for up to a second.
+   * Asks any peer for the notifications (values that the state machine has published) after a log
+   * index. {@code RaftGroup.subscribe} sends this request. If the peer has no such notifications,
+   * it waits up to one second for new notifications before it replies.
    *
    * @param groupId the group to whose log {@code after} refers
-   * @param leader the leader that the subscriber knows. A follower of another one answers at once
+   * @param leader the peer that the subscriber believes to be the leader. A follower of a different
+   *     leader replies immediately, so that the subscriber learns of that leader
    * @param replyTo receives a page of serialized notifications, whose type is internal
    */
   @InternalApi
@@ -153,15 +160,19 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Replicates a command that takes effect at most once, however often it is sent with the same
-   * serial number. {@link RaftException.SessionExpired} means that this attempt had no effect; an
-   * earlier attempt may have taken effect. {@link RaftException.Overloaded} may also mean that the
-   * session has too many commands without a reply, or that the command has overtaken its
-   * predecessor: a session's commands are applied in the order of their sequence numbers, and only
-   * numbers below {@code lowestUnanswered} are skipped.
+   * Replicates a command that takes effect at most once, no matter how often it is sent with the
+   * same serial number.
+   *
+   * <p>The reply {@link RaftException.SessionExpired} means that this attempt had no effect,
+   * although an earlier attempt may have taken effect.
+   *
+   * <p>In addition to its usual meaning, {@link RaftException.Overloaded} may mean that the session
+   * has too many unanswered commands, or that this command arrived before the preceding command of
+   * the session. A session's commands are applied in the order of their sequence numbers, and only
+   * numbers below {@code lowestUnanswered} may be skipped.
    *
    * @param number the serial number. Its session and sequence number are the same in each attempt
-   *     to send the command; its {@code lowestUnanswered} may change
+   *     to send the command, but its {@code lowestUnanswered} may change
    */
   record ProposeOnce<R>(
       SerialNumber number, Command<R> command, ActorRef<StatusReply<IndexedResult<R>>> replyTo)
@@ -204,8 +215,9 @@ public sealed interface ClientMessage extends RaftMessage {
    * node. The leader accepts no commands during the transfer, and aborts a transfer that takes
    * longer than an election timeout.
    *
-   * @param to the successor; empty to let the leader choose the successor
-   * @param replyTo receives the successor when it has won the election
+   * @param to the transfer target, which is the peer that should become leader, or empty to let the
+   *     leader choose the target
+   * @param replyTo receives the id of the transfer target when the target has won the election
    */
   record TransferLeadership(Optional<PeerId> to, ActorRef<StatusReply<PeerId>> replyTo)
       implements Request<PeerId> {
@@ -216,14 +228,14 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Tells a peer that it is about to be stopped. A leader first transfers leadership. The peer does
-   * not become leader for 2 s. If the peer is still running after that time, it takes part in
-   * elections again.
+   * Notifies a peer that it is about to be stopped. If the peer is the leader, it first transfers
+   * leadership. The peer does not become leader for the next 2 seconds. If it is still running
+   * after that time, it takes part in elections again.
    *
-   * @param leaving the peers that will be stopped at the same time; leadership is not transferred
-   *     to them
-   * @param replyTo receives {@link Done} when the peer no longer leads, or when it has given up
-   *     transferring leadership
+   * @param leaving the peers that will be stopped at the same time. Leadership is not transferred
+   *     to these peers
+   * @param replyTo receives {@link Done} when the peer is no longer the leader, or when it has
+   *     given up transferring leadership
    */
   record PrepareToStop(SortedSet<PeerId> leaving, ActorRef<Done> replyTo) implements ClientMessage {
     public PrepareToStop {
@@ -235,7 +247,8 @@ public sealed interface ClientMessage extends RaftMessage {
   /**
    * Asks any peer to take a snapshot of its state now (§7).
    *
-   * @param replyTo receives the last entry that the snapshot includes, when the snapshot is on disk
+   * @param replyTo receives the position of the last log entry that the snapshot includes, when the
+   *     snapshot is on disk
    */
   record TakeSnapshot(ActorRef<StatusReply<LogPosition>> replyTo) implements Request<LogPosition> {
     public TakeSnapshot {
@@ -245,8 +258,8 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Asks the leader to change the members of the group (§6). New voters have to catch up with the
-   * log first. {@link RaftException.ChangeRefused} tells why a change was refused. Only one change
-   * can be in progress at a time.
+   * log first. Only one change can be in progress at a time. If the leader rejects the change, the
+   * reply is a {@link RaftException.ChangeRefused} with the reason.
    *
    * @param replyTo receives the new configuration when the whole change is committed, or {@link
    *     RaftException.OutcomeUnknown} if the leader steps down before that
@@ -261,10 +274,10 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Asks the leader to make all peers skip a committed command that they cannot apply. {@link
-   * RaftException.ChangeRefused} tells why a command cannot be skipped.
+   * Asks the leader to make all peers skip a committed command that they cannot apply. If the
+   * command cannot be skipped, the reply is a {@link RaftException.ChangeRefused} with the reason.
    *
-   * @param index the index of the command
+   * @param index the log index of the command
    * @param replyTo receives the position of the log entry that skips the command, when this entry
    *     is committed
    */
@@ -287,7 +300,7 @@ public sealed interface ClientMessage extends RaftMessage {
     }
   }
 
-  /** Asks a peer why it makes no progress or only slow progress. Any peer answers. */
+  /** Asks any peer to explain why it is making no progress, or only slow progress. */
   record Explain(ActorRef<Explanation> replyTo) implements ClientMessage {
     public Explain {
       Objects.requireNonNull(replyTo, "replyTo must not be null");

@@ -11,10 +11,11 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A request to the actor of a {@code RaftClient}. {@link Propose} and {@link Read} get exactly one
- * reply. If there is no result within {@code pekko-raft.client.timeout}, the reply is an error and
- * arrives shortly after that time. An error is a {@link RaftException}, whose type says whether the
- * request took effect, or an {@link IllegalStateException} if the client is closed.
+ * A request to the actor of a {@code RaftClient}. {@link Propose} and {@link Read} receive exactly
+ * one reply. If there is no result within {@code pekko-raft.client.timeout}, the reply is an error
+ * and arrives shortly after that time. An error is a {@link RaftException}, whose type indicates
+ * whether the request may have taken effect, or an {@link IllegalStateException} if the client is
+ * closed.
  */
 @ApiMayChange
 public sealed interface RaftClientRequest {
@@ -46,8 +47,8 @@ public sealed interface RaftClientRequest {
   }
 
   /**
-   * Closes the client: it accepts no further requests, waits for the replies to those in flight,
-   * closes its session and stops.
+   * Closes the client. The client accepts no further requests, waits for the replies to the
+   * requests in flight, closes its session, and stops.
    *
    * @param replyTo receives {@link Done} when the client has stopped
    */

@@ -6,7 +6,7 @@ import org.apache.pekko.annotation.ApiMayChange;
  * Identifies a client session (thesis §6.3). An id is never reused, so that a delayed message of an
  * expired session is not mistaken for a message of an open session.
  *
- * @param value at least 1
+ * @param value the numeric value of the id, at least 1
  */
 @ApiMayChange
 public record SessionId(long value) implements Comparable<SessionId> {
@@ -17,9 +17,9 @@ public record SessionId(long value) implements Comparable<SessionId> {
   }
 
   /**
-   * The id with this value.
+   * Returns the session id with the given value.
    *
-   * @throws IllegalArgumentException if {@code value} is below 1
+   * @throws IllegalArgumentException if {@code value} is less than 1
    */
   public static SessionId of(long value) {
     return new SessionId(value);

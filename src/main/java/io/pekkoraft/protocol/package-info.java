@@ -1,5 +1,6 @@
 /**
- * For actors and test probes that talk to a peer or a client directly: their messages. {@code
+ * The messages that a peer (a member of a Raft group) and a Raft client accept. They are intended
+ * for actors and test probes that communicate with these actors directly. The package {@code
  * io.pekkoraft.javadsl} offers the same requests as methods.
  */
 @ApiMayChange

@@ -6,7 +6,9 @@ import io.pekkoraft.internal.core.transport.tls.TlsSettings;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Turns mutual TLS between nodes on, for a program that runs both with and without certificates.
+ * Enables mutual TLS between nodes if certificates are configured in {@code pekko-raft.tls}. Use
+ * this class in a program that must run both with and without certificates, and therefore cannot
+ * have a fixed {@code include "pekko-raft-tls"} in its configuration.
  *
  * <pre>{@code
  * var system = ActorSystem.create(guardian, "shop", ArteryTls.configure(ConfigFactory.load()));
@@ -17,18 +19,21 @@ public final class ArteryTls {
   private ArteryTls() {}
 
   /**
-   * Adds {@code include "pekko-raft-tls"} to a configuration if {@code pekko-raft.tls} names files
-   * and {@code between-nodes} is on. Otherwise returns it unchanged.
+   * Returns the configuration with TLS enabled for Artery, if {@code pekko-raft.tls} specifies the
+   * certificate files and {@code pekko-raft.tls.between-nodes} is on. The settings of {@code
+   * pekko-raft-tls.conf} are added, and take precedence over {@code config}. Otherwise the
+   * configuration is returned unchanged.
    *
-   * @throws IllegalArgumentException when the section {@code pekko-raft.tls} or a file that it
-   *     names is invalid
+   * @throws IllegalArgumentException if the section {@code pekko-raft.tls} is invalid, or specifies
+   *     an invalid file
    */
   public static Config configure(Config config) {
     var tls = TlsSettings.of(config).filter(TlsSettings::betweenNodes);
     if (tls.isEmpty()) {
       return config;
     }
-    tls.get().files().context(); // Throws if a file is invalid.
+    // Load the files now, so that an invalid file causes an exception here.
+    tls.get().files().context();
     return ConfigFactory.parseResources(ArteryTls.class.getClassLoader(), "pekko-raft-tls.conf")
         .withFallback(config);
   }

@@ -1,4 +1,7 @@
-/** For an application that has no TLS for Artery yet: mutual TLS between nodes from PEM files. */
+/**
+ * Configures mutual TLS between nodes from PEM files. This package is for applications that have
+ * not already configured TLS for Artery, Pekko's remoting transport.
+ */
 @ApiMayChange
 @NullMarked
 package io.pekkoraft.tls;

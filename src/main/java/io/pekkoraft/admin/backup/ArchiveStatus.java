@@ -8,55 +8,66 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /**
- * The state of the continuous archive, which provides point-in-time recovery: up to which time the
- * cluster could be restored if all nodes were lost now. It rests on what this node has read back
- * from the archive, so nodes may differ by a few seconds. Get it from {@code Backups.archive()}.
- * Immutable.
+ * The status of the archive, which is the continuous backup that provides point-in-time recovery.
+ * The status shows the latest time to which the cluster could be restored if all nodes were lost
+ * now. It is based on what this node has read back from the archive, so the times that different
+ * nodes report may differ by a few seconds. Obtain the status from {@code Backups.archive()}.
+ * Instances are immutable.
  */
 @ApiMayChange
 @DoNotInherit
 public interface ArchiveStatus {
-  /** The directory, or the address in S3. */
+  /** The location of the archive, which is a directory or an S3 address. */
   String location();
 
   /**
-   * The newest time that can be restored. A restore to it has all writes that were acknowledged
-   * before, within a clock skew of 1 s.
+   * The newest time that can be restored. A restore to this time includes all writes that were
+   * acknowledged before it, within a clock skew of 1 second.
    *
-   * <p>It is empty until the first base backup is complete and this node has read the archive. It
-   * is also empty while the cluster refuses the location, for example because it was emptied;
-   * {@link #problem} then says why.
+   * <p>The result is empty until the first base backup (a full backup in the archive) is complete
+   * and this node has read the archive. It is also empty while the cluster rejects the archive's
+   * location, for example because the location was emptied. In that case, {@link #problem} gives
+   * the reason.
    */
   Optional<Instant> newest();
 
   /**
-   * The time since {@link #newest}, or since the start of this node if that is empty. The writes of
-   * this time may not be archived yet, so compare it with your recovery point objective (RPO). It
-   * normally stays below about twice {@code pekko-raft.archive.interval}, also while nothing is
-   * written.
+   * The time that has passed since {@link #newest}, or since this node started if {@link #newest}
+   * is empty. Writes from this period may not be archived yet, so compare the age with your
+   * recovery point objective (RPO). The age normally stays below about twice {@code
+   * pekko-raft.archive.interval}, even while the application writes nothing.
    */
   Duration age();
 
   /**
-   * Why the archive's uploads or checks fail, as a message for an operator; empty if they work. The
-   * application's writes are not affected.
+   * A message for an operator that explains why the archive's uploads or checks fail, or empty if
+   * they succeed. Such a failure does not affect the application's writes.
    */
   Optional<String> problem();
 
   /**
-   * Whether the cluster refuses to write to the location, for example because it belongs to another
-   * cluster. Unlike an outage, this usually needs an operator. {@link #problem} says what to do.
+   * True if the cluster has rejected the archive's location and does not write to it, for example
+   * because the location belongs to another cluster. Unlike an outage, this condition usually
+   * requires action by an operator. {@link #problem} explains what to do.
    */
   boolean refused();
 
-  /** The result of the last {@code pekko-raft backup verify --restore}; empty before the first. */
+  /**
+   * The result of the last restore drill, which is the test restore that {@code pekko-raft backup
+   * verify --restore} performs. The result is empty if no drill has run yet.
+   */
   Optional<RestoreDrill> lastDrill();
 
   /**
-   * Messages for an operator about faults that do not stop the archive; normally empty. They say
-   * that an object was damaged or some times were lost (for up to a day), that the newest times
-   * can't be restored because a clock has jumped, or that the verification or the deletion of old
-   * data is late.
+   * Messages for an operator about faults that do not stop the archive. The list is normally empty.
+   * A warning reports one of these conditions:
+   *
+   * <ul>
+   *   <li>An object in the archive was corrupt, or some points in time can no longer be restored.
+   *       This is reported for up to a day.
+   *   <li>The newest times cannot be restored, because a clock has jumped.
+   *   <li>The verification of the archive, or the deletion of its old data, is overdue.
+   * </ul>
    */
   List<String> warnings();
 }

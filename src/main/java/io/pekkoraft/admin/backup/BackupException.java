@@ -4,37 +4,41 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A backup could not be made, verified or restored. The operation has left no files behind, except
- * those from which a restore of an archive resumes.
+ * Indicates that a backup could not be created, verified or restored. The failed operation leaves
+ * no files behind, except that a restore from the archive (the continuous backup) keeps the files
+ * that it needs to resume.
  */
 @ApiMayChange
 public final class BackupException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Why the operation has failed. */
+  /** The reason why a backup, verification or restore has failed. */
   public enum Reason {
-    /** The backup is damaged or incomplete. */
+    /** The backup is corrupt or incomplete. */
     DAMAGED,
-    /** The target has data or does not suit the backup, or the backup has a newer format. */
+    /**
+     * The operation was rejected, for example because the target already contains data or does not
+     * match the backup, or because the backup has a newer format.
+     */
     REFUSED,
-    /** A node, a group or a disk has failed. Another attempt may succeed. */
+    /** A node, a Raft group or a disk has failed. Another attempt may succeed. */
     FAILED
   }
 
   private final Reason reason;
 
-  /** Creates the error without a cause. */
+  /** Creates the exception without a cause. */
   public BackupException(Reason reason, String message) {
     this(reason, message, null);
   }
 
-  /** Creates the error. The message says what the operator can do. */
+  /** Creates the exception with a cause. The message should explain what the operator can do. */
   public BackupException(Reason reason, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.reason = reason;
   }
 
-  /** Tells whether another attempt may succeed. */
+  /** Returns the reason for the failure, which indicates whether another attempt may succeed. */
   public Reason reason() {
     return reason;
   }

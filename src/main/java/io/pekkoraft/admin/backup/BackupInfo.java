@@ -5,28 +5,43 @@ import java.util.List;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
-/** Describes a complete backup. */
+/**
+ * Describes a completed backup: when it was made, where it is stored, and which Raft groups it
+ * contains.
+ */
 @ApiMayChange
 @DoNotInherit
 public interface BackupInfo {
-  /** A random text, which differs between any two backups. */
+  /** A random string that uniquely identifies the backup. */
   String id();
 
-  /** When the backup began. It has every write that was acknowledged before. */
+  /**
+   * The time at which the backup started. The backup contains every write that was acknowledged
+   * before this time.
+   */
   Instant time();
 
-  /** The size of its data files. */
+  /** The total size of the backup's data files, in bytes. */
   long bytes();
 
-  /** The host and the directory, such as {@code ops-1:/backups/monday}. */
+  /** The host and the directory of the backup, such as {@code ops-1:/backups/monday}. */
   String location();
 
-  /** The number of event groups; 0 if the backup has no event store. */
+  /**
+   * The number of event groups (the Raft groups among which the event store's entities are
+   * divided), or 0 if the backup contains no event store.
+   */
   int eventGroups();
 
-  /** The names of its plain groups, which the application spawns itself. */
+  /**
+   * The names of the plain groups in the backup. A plain group is a Raft group whose members the
+   * application spawns itself.
+   */
   List<String> plainGroups();
 
-  /** The names of its machine groups, which {@code ClusterRaft} runs. */
+  /**
+   * The names of the machine groups in the backup. A machine group is a Raft group that {@code
+   * ClusterRaft} runs for a state machine of the application.
+   */
   List<String> machineGroups();
 }

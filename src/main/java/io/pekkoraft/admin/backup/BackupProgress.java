@@ -3,13 +3,16 @@ package io.pekkoraft.admin.backup;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
-/** How far a backup, a verification or a restore has come. */
+/** The progress of a running backup, verification or restore. */
 @ApiMayChange
 @DoNotInherit
 public interface BackupProgress {
   /** The number of bytes that have been processed. */
   long bytes();
 
-  /** From 0 to 1. While a backup is made, it is estimated from the groups so far. */
+  /**
+   * The completed fraction of the operation, from 0 to 1. While a backup is being created, the
+   * fraction is estimated from the Raft groups that have been processed so far.
+   */
   double fraction();
 }

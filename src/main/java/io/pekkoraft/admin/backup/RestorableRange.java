@@ -4,9 +4,9 @@ import java.time.Instant;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * A period for point-in-time recovery: an archive can restore each instant from {@code first} to
- * {@code last}, inclusive. An archive has several ranges if it has lost writes in between, a clock
- * was wrong, or no node was running.
+ * A period that is available for point-in-time recovery. The archive (the continuous backup) can
+ * restore each instant from {@code first} to {@code last}, inclusive. An archive has several ranges
+ * if, in the time between them, the archive lost writes, a clock was wrong, or no node was running.
  */
 @ApiMayChange
 public record RestorableRange(Instant first, Instant last) {

@@ -6,16 +6,18 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /**
- * The result of a restore drill. The command {@code pekko-raft backup verify --restore} restores
- * each event group from the archive into a scratch directory, reads all of its records, and stores
- * the result in the archive. The cluster does not run drills by itself, so schedule that command.
+ * The result of a restore drill, which tests that the archive (the continuous backup) can be
+ * restored. The command {@code pekko-raft backup verify --restore} restores each Raft group of the
+ * event store from the archive into a temporary directory, reads all of the group's records, and
+ * stores the result in the archive. The cluster does not run drills by itself, so schedule that
+ * command.
  */
 @ApiMayChange
 @DoNotInherit
 public interface RestoreDrill {
-  /** When the drill ended. */
+  /** The time at which the drill finished. */
   Instant time();
 
-  /** The damage that the drill has found; empty if it has passed. */
+  /** A description of the damage that the drill found, or empty if the drill passed. */
   Optional<String> failure();
 }

@@ -7,35 +7,53 @@ import java.util.Map;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
-/** The cluster that a restore has founded. Configure its nodes accordingly. */
+/**
+ * Describes the new cluster that a restore has created from a backup. Configure the nodes of the
+ * cluster according to these values before you start them.
+ */
 @ApiMayChange
 @DoNotInherit
 public interface RestoreResult {
   /** The backup that was restored. */
   BackupInfo backup();
 
-  /** The number of event groups, which needs no setting; 0 without an event store. */
+  /**
+   * The number of event groups (the Raft groups among which the event store's entities are
+   * divided), or 0 if there is no event store. This number does not have to be configured on the
+   * nodes.
+   */
   int groups();
 
-  /** The value for {@code pekko-raft.placement.replicas}; 0 if there are only plain groups. */
+  /**
+   * The value to configure for {@code pekko-raft.placement.replicas}, or 0 if the backup contains
+   * only plain groups (Raft groups whose members the application spawns itself).
+   */
   int replicas();
 
-  /** Whether the nodes must run on Pekko Cluster, or must run without it. */
+  /**
+   * True if the nodes must run on Pekko Cluster, and false if they must run without Pekko Cluster.
+   */
   boolean cluster();
 
-  /** The peers of each plain group by its name, in the order of the directories. */
+  /**
+   * The peers (members) of each plain group, by group name. A plain group is a Raft group whose
+   * peers the application spawns itself. The peers are listed in the order of the target
+   * directories.
+   */
   Map<String, List<PeerId>> peers();
 
   /**
-   * The time of each machine group's state, by its name. From an archive, it may be earlier than
-   * the event store's by {@code pekko-raft.archive.machine-interval}, or more if the group was
-   * unavailable.
+   * The time of the restored state of each machine group (a Raft group that {@code ClusterRaft}
+   * runs), by group name. After a restore from the archive, this time may be earlier than the time
+   * of the event store by up to {@code pekko-raft.archive.machine-interval}, or by more if the
+   * group was unavailable.
    */
   Map<String, Instant> machineGroups();
 
   /**
-   * The machine groups that existed, but of which the archive has no snapshot. {@code
-   * ClusterRaft.init} founds them anew, without data.
+   * The names of the machine groups (Raft groups that {@code ClusterRaft} runs) that existed, but
+   * could not be restored because the archive has no snapshot of them. {@code ClusterRaft.init}
+   * creates these groups again, without data.
    */
   List<String> missingMachineGroups();
 }

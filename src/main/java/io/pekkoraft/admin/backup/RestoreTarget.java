@@ -7,8 +7,10 @@ import java.util.Optional;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * The cluster that a restore founds. Create it with {@link #of}; whatever is not set is taken from
- * the backup.
+ * Specifies the new cluster that a restore creates from a backup: the data directories of its nodes
+ * and, optionally, the number and placement of its replicas. Create a target with {@link #of}. Any
+ * value that is not set is taken from the backup. This class is immutable, so each {@code with}
+ * method returns a copy.
  *
  * <pre>{@code
  * RestoreTarget.of(List.of(Path.of("n1"), Path.of("n2"), Path.of("n3"))).withReplicas(3)
@@ -44,9 +46,10 @@ public final class RestoreTarget {
   }
 
   /**
-   * A cluster with one node for each directory.
+   * Returns a target cluster with one node for each directory.
    *
-   * @param directories the values of {@code pekko-raft.data-dir}; each must be new or empty
+   * @param directories the data directories of the nodes ({@code pekko-raft.data-dir}). Each
+   *     directory must be new or empty
    * @throws IllegalArgumentException if the list is empty
    */
   public static RestoreTarget of(List<Path> directories) {
@@ -55,42 +58,46 @@ public final class RestoreTarget {
   }
 
   /**
-   * Sets the number of replicas of each event group, from 1 to 9. The default is the former number,
-   * or 3 if the backup was made without a cluster. The number of nodes is the limit, and also
-   * lowers the default.
+   * Sets the number of replicas of each of the event store's Raft groups, from 1 to 9. The default
+   * is the number in the cluster that was backed up, or 3 if the backup was made without a cluster.
+   * The number cannot exceed the number of nodes, and the default is reduced accordingly.
    */
   public RestoreTarget withReplicas(int count) {
     return new RestoreTarget(directories, Optional.of(count), cluster, peers, groups, zones);
   }
 
   /**
-   * Sets whether the event store will run on Pekko Cluster, or with one replica in one actor
-   * system. Several directories are always a cluster.
+   * Sets whether the event store will run on Pekko Cluster (true), or with one replica in a single
+   * actor system (false). A target with several directories is always a cluster.
    */
   public RestoreTarget withCluster(boolean isCluster) {
     return new RestoreTarget(directories, replicas, Optional.of(isCluster), peers, groups, zones);
   }
 
   /**
-   * Sets the peers of the plain groups: one for each directory, in the same order, or any number
-   * for a single directory. The default is each group's former voters, sorted by id.
+   * Sets the peers (members) of the plain groups, which are the Raft groups that the application
+   * spawns itself. Pass one id for each directory, in the same order, or any number of ids if there
+   * is a single directory. The default is each group's voters in the backup, sorted by id.
    */
   public RestoreTarget withPeers(List<PeerId> ids) {
     return new RestoreTarget(directories, replicas, cluster, ids, groups, zones);
   }
 
   /**
-   * Sets the number of event groups, from 1 to 1024. The default is the former number. Another one
-   * makes the restore rewrite all keys, which takes longer. Offsets, views and queries continue.
-   * For the backup of a cluster without the journal, this method adds an empty journal.
+   * Sets the number of event groups (the Raft groups among which the event store's entities are
+   * divided), from 1 to 1024. The default is the number in the backup. With a different number, the
+   * restore must rewrite all keys, which takes longer. Stored offsets and views remain valid, and
+   * queries can continue from their offsets. If the backup is from a cluster without the replicated
+   * journal, calling this method adds an empty journal.
    */
   public RestoreTarget withGroups(int count) {
     return new RestoreTarget(directories, replicas, cluster, peers, Optional.of(count), zones);
   }
 
   /**
-   * Sets the zone of each node, in the order of the directories, so that the replicas of a group
-   * are restored into different zones. Otherwise the new cluster may first have to move them.
+   * Sets the zone of each node, in the order of the directories, so that the replicas of a Raft
+   * group are restored into different zones. A zone is a set of nodes that may fail together. If
+   * the zones are not set, the new cluster may first have to move replicas between its nodes.
    */
   public RestoreTarget withZones(List<String> names) {
     return new RestoreTarget(directories, replicas, cluster, peers, groups, names);
@@ -101,27 +108,31 @@ public final class RestoreTarget {
     return directories;
   }
 
-  /** The value of {@link #withReplicas}; empty if it is not set. */
+  /** Returns the number that was set with {@link #withReplicas}, or empty if it was not set. */
   public Optional<Integer> replicas() {
     return replicas;
   }
 
-  /** The value of {@link #withCluster}; empty if it is not set. */
+  /** Returns the value that was set with {@link #withCluster}, or empty if it was not set. */
   public Optional<Boolean> cluster() {
     return cluster;
   }
 
-  /** The value of {@link #withPeers}; empty if it is not set. */
+  /**
+   * Returns the ids that were set with {@link #withPeers}, or an empty list if they were not set.
+   */
   public List<PeerId> peers() {
     return peers;
   }
 
-  /** The value of {@link #withGroups}; empty if it is not set. */
+  /** Returns the number that was set with {@link #withGroups}, or empty if it was not set. */
   public Optional<Integer> groups() {
     return groups;
   }
 
-  /** The value of {@link #withZones}; empty if it is not set. */
+  /**
+   * Returns the zones that were set with {@link #withZones}, or an empty list if they were not set.
+   */
   public List<String> zones() {
     return zones;
   }

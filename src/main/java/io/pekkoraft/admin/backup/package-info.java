@@ -1,6 +1,7 @@
 /**
- * For administration: the values and errors of backups, restores and the archive. The entry point
- * is {@code RaftStore.backups()}.
+ * The value types and exceptions for backups, restores and the archive, which is the continuous
+ * backup for point-in-time recovery. The entry point for these operations is {@code
+ * RaftStore.backups()}.
  */
 @ApiMayChange
 @NullMarked

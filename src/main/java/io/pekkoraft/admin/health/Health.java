@@ -24,23 +24,29 @@ import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * The health checks of a node. Each check waits at most 900 ms for the replies of the peers.
- * Thread-safe.
+ * Runs the startup, readiness and liveness checks of a node, which correspond to the probes of
+ * Kubernetes. The checks ask the peers (Raft group members) on this node for their {@link Problem
+ * problems}, and wait at most 900 ms for the replies. The startup and readiness checks also
+ * evaluate the conditions that the library or the application has added with {@link #require}. This
+ * class is thread-safe.
  *
  * <pre>{@code
  * var cold = Problem.notStarted("The cache is cold.");
  * Health.get(system).require("cache", () -> cache.isWarm() ? List.of() : List.of(cold));
  * }</pre>
  *
- * <p>A test can replace this extension by a subclass, with an {@code ExtensionSetup} for {@link
+ * <p>A test can replace this extension with a subclass, using an {@code ExtensionSetup} for {@link
  * #ID}.
  */
 @ApiMayChange
 public class Health implements Extension {
-  /** Below the 1 s that a kubelet and Pekko Management wait for a check by default. */
+  /**
+   * The maximum time that a check waits for the replies of the peers. It is shorter than the 1
+   * second that a kubelet and Pekko Management wait for a check by default.
+   */
   private static final Duration TIMEOUT = Duration.ofMillis(900);
 
-  /** The id of this extension, with which a test can replace it. */
+  /** The id of this extension. A test can use the id to replace the extension. */
   public static final ExtensionId<Health> ID = new ExtensionKey<>(Health::new);
 
   private final ActorSystem<?> system;
@@ -48,7 +54,10 @@ public class Health implements Extension {
   private final SortedMap<String, Supplier<List<Problem>>> conditions =
       new ConcurrentSkipListMap<>();
 
-  /** For a subclass that replaces this extension. */
+  /**
+   * Creates the extension. The constructor is protected so that a test can replace the extension
+   * with a subclass.
+   */
   protected Health(ActorSystem<?> system) {
     this.system = system;
   }
@@ -59,35 +68,45 @@ public class Health implements Extension {
   }
 
   /**
-   * Whether the node should receive requests: its embedded journal is open, its peers are running,
-   * have caught up with their groups and know their leaders, and each {@linkplain #require
-   * condition} is met. An event group without a quorum does not count while this node reaches most
-   * stores, because no other node could serve that group either. A node with a new data directory
-   * first waits until another node may stop.
+   * Runs the readiness check, which determines whether the node should receive requests. The node
+   * is ready if all of the following are true:
+   *
+   * <ul>
+   *   <li>The embedded journal, in which the peers store their Raft logs, is open.
+   *   <li>The node's peers are running, have caught up with their groups, and know their leaders.
+   *   <li>Each {@linkplain #require condition} is met.
+   * </ul>
+   *
+   * <p>If only some of the event store's Raft groups have no quorum, and this node reaches a
+   * majority of the nodes that store their replicas, the node stays ready, because no other node
+   * could serve those groups either. A node with a new data directory becomes ready only when
+   * another node could safely be stopped, so that a rolling restart does not continue too early.
    */
   public CompletionStage<HealthReport> ready() {
     return run(Check.READY);
   }
 
   /**
-   * Whether the node has started: like {@link #ready}, but ignores problems that this node can't
-   * solve, such as a group without a reachable quorum.
+   * Runs the startup check. The check is like {@link #ready}, but ignores problems that this node
+   * cannot solve, such as a group without a reachable quorum.
    */
   public CompletionStage<HealthReport> started() {
     return run(Check.STARTED);
   }
 
   /**
-   * Whether the node should keep running: each peer answers within the timeout, whatever its state.
-   * Peers that have failed are ignored.
+   * Runs the liveness check, which determines whether the node should keep running. The check
+   * passes if each peer on this node responds within the timeout, whatever its state. Peers that
+   * have failed are ignored.
    */
   public CompletionStage<HealthReport> alive() {
     return peers().thenApply(peers -> report(Check.ALIVE, peers, List.of()));
   }
 
   /**
-   * Leaves out the machine groups that wait for other nodes. They do so on all nodes at once, so
-   * these would all fail the check.
+   * Collects the explanations of the peers on this node. The result omits the groups of {@code
+   * ClusterRaft} that are waiting for other nodes to initialize their state machine. Such a group
+   * waits on all nodes at once, so including it would make all nodes fail the check.
    */
   private CompletionStage<List<Explanation>> peers() {
     return ExplanationCollector.ofLocalPeers(system, TIMEOUT)
@@ -118,13 +137,20 @@ public class Health implements Extension {
     return HealthRules.cause(peer, status -> ExplanationCollector.reachesQuorum(system, status));
   }
 
-  /** Whether the replica is being moved to or from this node, and is no voter at present. */
+  /**
+   * Returns true if the peer's replica is being moved to or from this node, and the peer is
+   * currently not a voter.
+   */
   private boolean isInTransit(Explanation peer) {
     return peer.status().filter(RaftStatus::isVoter).isEmpty()
         && onNode(node -> node.isMoving(peer.group(), peer.peer()));
   }
 
-  /** Whether a condition, instead of the peer, decides what the lack of its quorum means. */
+  /**
+   * Returns true if the peer cannot reach a quorum, and a separate readiness condition decides
+   * whether that makes the node unready. The checks then ignore the peer and rely on that
+   * condition.
+   */
   private boolean isLeftToCondition(Explanation peer) {
     return cause(peer).filter(it -> it.kind() == Kind.QUORUM_UNREACHABLE).isPresent()
         && onNode(node -> node.locatorChecksQuorum(peer.group()));
@@ -147,13 +173,15 @@ public class Health implements Extension {
   }
 
   /**
-   * Adds a condition for readiness. A node without peers can be ready only if it has at least one
-   * condition.
+   * Adds a condition that must be met for the node to be ready. A node without peers can be ready
+   * only if it has at least one condition.
    *
-   * @param name the name of the condition; replaces an earlier condition with the same name
-   * @param problems returns the problems that prevent readiness; called for each readiness and
-   *     startup check, on any thread; must not block. Create them with {@link Problem#notStarted}
-   *     or {@link Problem#notReady}
+   * @param name the name of the condition. The condition replaces an earlier condition with the
+   *     same name
+   * @param problems a function that returns the problems that prevent readiness, or an empty list
+   *     if the condition is met. The function is called for each readiness and startup check, on
+   *     any thread, and must not block. Create the problems with {@link Problem#notStarted} or
+   *     {@link Problem#notReady}
    */
   public void require(String name, Supplier<List<Problem>> problems) {
     conditions.put(name, problems);

@@ -4,7 +4,10 @@ import io.pekkoraft.admin.Problem;
 import java.util.List;
 import org.apache.pekko.annotation.ApiMayChange;
 
-/** The result of a health check. Immutable. */
+/**
+ * The result of one of the health checks that {@link Health} runs on a node. This class is
+ * immutable.
+ */
 @ApiMayChange
 public final class HealthReport {
   /** The maximum number of problems in a report. */
@@ -18,7 +21,10 @@ public final class HealthReport {
     this.problems = problems;
   }
 
-  /** A report with the first {@link #MAX_PROBLEMS} of these problems. */
+  /**
+   * Creates a report for the given number of checked peers. The report keeps only the first {@link
+   * #MAX_PROBLEMS} of the given problems.
+   */
   public static HealthReport of(int peers, List<Problem> problems) {
     return new HealthReport(peers, problems.stream().limit(MAX_PROBLEMS).toList());
   }
@@ -28,12 +34,15 @@ public final class HealthReport {
     return problems.isEmpty();
   }
 
-  /** The number of checked peers. */
+  /** Returns the number of peers (Raft group members on this node) that were checked. */
   public int peers() {
     return peers;
   }
 
-  /** The problems that fail the check. One that a peer has in several groups is listed once. */
+  /**
+   * Returns the problems that made the check fail. If a peer has the same problem in several
+   * groups, the problem is listed once.
+   */
   public List<Problem> problems() {
     return problems;
   }

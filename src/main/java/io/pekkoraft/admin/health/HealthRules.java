@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Selects the problems that fail a health check. */
+/**
+ * The rules by which {@link Health} selects the problems that fail a health check. The problems
+ * come from the node itself and from its peers (the Raft group members that run on the node).
+ */
 final class HealthRules {
   private static final Problem JUST_STARTED =
       Problem.of(
@@ -20,10 +23,13 @@ final class HealthRules {
   private HealthRules() {}
 
   /**
-   * Why a peer keeps its node from being ready. Only the first cause counts: a peer that has lost
-   * data may also lack a leader, and a restart would not help it.
+   * Returns the problem with which a peer keeps its node from being ready, or empty if there is no
+   * such problem. Only the first problem counts, because later problems may be its effects. For
+   * example, a peer that has lost data may also have no leader. A missing leader would fail the
+   * startup check, but a restart would not help that peer.
    *
-   * @param reachesQuorum whether the node reaches a quorum of the peer's group
+   * @param reachesQuorum tests whether the node can reach a quorum of the peer's group. If it
+   *     cannot, a missing leader is reported as {@code QUORUM_UNREACHABLE}
    */
   static Optional<Problem> cause(Explanation peer, Predicate<RaftStatus> reachesQuorum) {
     var first = peer.problems().stream().filter(it -> it.fails(Check.READY)).findFirst();
@@ -37,7 +43,10 @@ final class HealthRules {
   }
 
   /**
-   * @param hasJustStarted whether the other nodes have had too little time to answer this one
+   * Builds a report from the problems that fail {@code check}, merging duplicates.
+   *
+   * @param hasJustStarted true if the other nodes have had too little time to respond to this node.
+   *     An unreachable quorum is then reported as {@code JUST_STARTED}
    */
   static HealthReport report(
       Check check, int peers, Stream<Problem> problems, boolean hasJustStarted) {

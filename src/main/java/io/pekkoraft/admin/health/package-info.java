@@ -1,7 +1,7 @@
 /**
- * For the operator of a node: its startup, readiness and liveness checks, which correspond to the
- * probes of Kubernetes. {@code Health} runs them and returns a report; Pekko Management can run
- * them, too.
+ * The startup, readiness and liveness checks of a node, which correspond to the probes of
+ * Kubernetes. {@code Health} runs a check and returns a report. Pekko Management can also run the
+ * checks.
  */
 @ApiMayChange
 @NullMarked

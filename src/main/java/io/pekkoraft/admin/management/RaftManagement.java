@@ -12,17 +12,19 @@ import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The console ({@code /console}), the admin routes that {@code ctl} uses ({@code /raft}), the
- * health checks ({@code /health}) and the metrics ({@code /metrics}), for all groups and the event
- * store of a node, whenever they start.
+ * Provides the HTTP routes for operating a node: the web console ({@code /console}), the admin
+ * routes that the command {@code pekko-raft ctl} uses ({@code /raft}), the health checks ({@code
+ * /health}) and the metrics ({@code /metrics}). The routes cover the event store and all Raft
+ * groups of the node, including groups that start later.
  *
  * <pre>{@code
  * RaftManagement.bind(system, "127.0.0.1", 8558); // a server of its own
  * var routes = concat(shopRoutes, pathPrefix("ops", () -> RaftManagement.route(system)));
  * }</pre>
  *
- * <p>Most applications need no code: the setting {@code pekko-raft.http.port} starts a server with
- * the actor system, and Pekko Management serves the routes under {@code /pekko-raft}.
+ * <p>Most applications do not need to call this class. The setting {@code pekko-raft.http.port}
+ * starts a server together with the actor system, and Pekko Management serves the routes under
+ * {@code /pekko-raft}.
  */
 @ApiMayChange
 public final class RaftManagement {
@@ -31,23 +33,26 @@ public final class RaftManagement {
   private RaftManagement() {}
 
   /**
-   * Starts a server for these routes, which stops with the actor system.
+   * Starts an HTTP server for the management routes. The server stops with the actor system.
    *
-   * @param port 0 for any free port
-   * @return fails if the server can't listen
+   * @param port the port to listen on, or 0 for any free port
+   * @return a stage that completes with the server binding, or fails if the server cannot listen on
+   *     the address
    * @throws IllegalArgumentException if a setting is invalid, or if other machines can reach {@code
-   *     host} and {@code pekko-raft.http} has no admin token
+   *     host} and no admin token is configured in {@code pekko-raft.http}
    */
   public static CompletionStage<ServerBinding> bind(ActorSystem<?> system, String host, int port) {
     return bind(system, host, port, Console.redirectFromRoot(), NodeRoutes.MAX_BODY_BYTES);
   }
 
   /**
-   * Like {@link #bind(ActorSystem, String, int)}, but the server also has routes of the
-   * application. They are tried first, and the admin token does not protect them. The server reads
-   * each request body into memory, and sends errors as problem documents (RFC 9457).
+   * Starts an HTTP server like {@link #bind(ActorSystem, String, int)} that also serves routes of
+   * the application. The application's routes are tried first, and the admin token does not protect
+   * them. The server reads each request body into memory, and sends errors as problem documents
+   * (RFC 9457).
    *
-   * @param maxBodyBytes the maximum size of a request body; a larger body gets status 413
+   * @param maxBodyBytes the maximum size of a request body. A request with a larger body is
+   *     rejected with status 413
    */
   public static CompletionStage<ServerBinding> bind(
       ActorSystem<?> system, String host, int port, Route application, long maxBodyBytes) {
@@ -57,8 +62,9 @@ public final class RaftManagement {
   }
 
   /**
-   * The routes, for a server of the application, under any path prefix. They do not know who can
-   * reach that server, so they serve changes, payloads and backups only if there is an admin token.
+   * Returns the management routes, which the application can add to its own HTTP server under any
+   * path prefix. The library cannot determine who can reach that server, so the routes allow
+   * changes, and serve payloads and backups, only if an admin token is configured.
    *
    * @throws IllegalArgumentException if a setting is invalid
    */

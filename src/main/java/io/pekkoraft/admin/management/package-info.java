@@ -1,6 +1,7 @@
 /**
- * For an application that serves the console, the admin routes, the health checks and the metrics
- * of a node: by a setting, by one call of {@code RaftManagement}, or through Pekko Management.
+ * Serves the web console, the admin routes, the health checks and the metrics of a node over HTTP.
+ * An application can enable them with a setting, with one call to {@code RaftManagement}, or
+ * through Pekko Management.
  *
  * <p>Pekko HTTP and Pekko Management are optional dependencies.
  */

@@ -16,9 +16,11 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * Runs state machines on the storing nodes of a Pekko Cluster, without a list of addresses. Each
- * machine gets a Raft group of its own, a <em>machine group</em>. The placement chooses its nodes
- * and replaces its lost replicas, and status, backups and the archive include it. Thread-safe.
+ * Runs replicated state machines on a Pekko Cluster, without requiring a list of node addresses.
+ * Each state machine has its own Raft group, called a <em>machine group</em>. The library places
+ * the group's replicas on <em>storing nodes</em> (nodes with a data directory) and replaces
+ * replicas that are lost. The cluster status, backups and the archive (the continuous backup) all
+ * include the group. This class is thread-safe.
  *
  * <pre>{@code
  * // On each node, when it starts:
@@ -26,9 +28,10 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * CompletionStage<Long> sum = counter.propose(new Add(1));
  * }</pre>
  *
- * <p>The configuration must include {@code pekko-raft-cluster}, which needs neither the journal nor
- * RocksDB, or {@code pekko-raft}, which adds the journal. With {@code pekko-raft-persistence},
- * which has no cluster, each group has one replica in this actor system.
+ * <p>The configuration must include {@code pekko-raft-cluster}, which needs neither the replicated
+ * journal nor RocksDB, or {@code pekko-raft}, which adds the journal. If it includes {@code
+ * pekko-raft-persistence} instead, there is no cluster, and each group has one replica in this
+ * actor system.
  */
 public final class ClusterRaft implements Extension {
   private static final ExtensionId<ClusterRaft> ID = new ExtensionKey<>(ClusterRaft::new);
@@ -39,39 +42,47 @@ public final class ClusterRaft implements Extension {
     this.system = system;
   }
 
-  /** Returns this extension for an actor system. Starts nothing. */
+  /**
+   * Returns this extension for the given actor system. Calling this method does not start any
+   * group.
+   */
   public static ClusterRaft get(ActorSystem<?> system) {
     return ID.apply(requireNonNull(system, "system must not be null"));
   }
 
   /**
-   * Lets this node run a replica of a machine, and returns the machine's group. Call it once on
-   * each node, at every start; a replica runs only after this call. The cluster need not have
-   * formed yet. A node without a data directory gets no replica, and only sends requests.
+   * Allows this node to run a replica of a state machine, and returns the state machine's group.
+   * Call this method once on each node, every time the node starts, because a replica runs only
+   * after this call. The cluster need not have formed yet. A node without a data directory runs no
+   * replica and only sends requests.
    *
-   * <p>The group is founded when as many storing nodes have made this call as the cluster keeps
-   * replicas of each group, and serves a few seconds later. Requests wait for that, for up to 30 s
-   * after this call. They then fail with {@link io.pekkoraft.RaftException.NotLeader}, whose
-   * message says what the group waits for.
+   * <p>The group is bootstrapped when the number of storing nodes that have made this call reaches
+   * the cluster's number of replicas per group. It serves requests a few seconds later. Requests
+   * wait for the group until at most 30 seconds after this call. After that, they fail with {@link
+   * io.pekkoraft.RaftException.NotLeader}, whose message explains what the group is waiting for.
    *
    * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_'. Names such
-   *     as {@code events-0}, and those that begin with {@code raft-}, are reserved
-   * @param machine creates the state machine of a replica
-   * @return the group. The placement owns its peers, so it refuses to change members and to start
-   *     or stop peers, and {@link RaftGroup#stop} does nothing
-   * @throws IllegalArgumentException if the name is invalid or belongs to a plain group, or the
-   *     machine's state cannot be restored from a snapshot
-   * @throws IllegalStateException if this node has initialized the name already, or its
-   *     configuration includes none of these files
+   *     as {@code events-0}, and names that begin with {@code raft-}, are reserved
+   * @param machine creates the state machine for a replica
+   * @return the group. Because the library manages the group's members, the returned object rejects
+   *     requests to change the membership or to start or stop peers, and {@link RaftGroup#stop}
+   *     does nothing
+   * @throws IllegalArgumentException if the name is invalid or belongs to a group that the
+   *     application has spawned itself, or if the state machine's state cannot be restored from a
+   *     snapshot
+   * @throws IllegalStateException if this node has already initialized the name, or if its
+   *     configuration includes none of {@code pekko-raft-cluster}, {@code pekko-raft} and {@code
+   *     pekko-raft-persistence}
    */
   public RaftGroup init(String name, Supplier<? extends StateMachine<?>> machine) {
     return init(name, machine, RaftSettings.create(system));
   }
 
   /**
-   * Like {@link #init(String, Supplier)}, with the given settings.
+   * Initializes a state machine like {@link #init(String, Supplier)}, using the given settings.
    *
-   * @param settings must have the node's journal and snapshot directory
+   * @param settings the settings of the group, which must specify the same journal and snapshot
+   *     directory as the node's settings
    */
   public RaftGroup init(
       String name, Supplier<? extends StateMachine<?>> machine, RaftSettings settings) {
@@ -83,12 +94,14 @@ public final class ClusterRaft implements Extension {
 
   /**
    * Deletes a machine group that the application no longer initializes, <b>with all its data</b>.
-   * Each node erases its replica when it learns of the deletion. Backups keep the group.
+   * Each node erases its replica when it learns of the deletion. Existing backups still contain the
+   * group.
    *
-   * @return completes with whether the group has existed, when the deletion is stored. Fails with
-   *     an {@link IllegalArgumentException}, and changes nothing, if a running node has initialized
-   *     the machine; and with a {@link io.pekkoraft.RaftException} if the placement group has no
-   *     quorum
+   * @return a stage that completes when the deletion has been stored, with true if the group
+   *     existed. If a running node has initialized the state machine, the stage fails with an
+   *     {@link IllegalArgumentException} and nothing is changed. It fails with a {@link
+   *     io.pekkoraft.RaftException} if the placement group, the Raft group that records where the
+   *     replicas are, has no quorum
    * @throws IllegalArgumentException if the name is invalid or reserved
    */
   public CompletionStage<Boolean> delete(String name) {
@@ -96,8 +109,9 @@ public final class ClusterRaft implements Extension {
   }
 
   /**
-   * Like {@link #delete}, but also if nodes have initialized the machine. Their requests then fail,
-   * and they may call {@link #init} again for a new, empty group.
+   * Deletes a machine group like {@link #delete}, even if running nodes have initialized its state
+   * machine. Requests from those nodes to the group then fail. The nodes may call {@link #init}
+   * again to create a new, empty group.
    */
   public CompletionStage<Boolean> deleteInUse(String name) {
     return groups().delete(requireNonNull(name, "name must not be null"), /* evenIfInUse= */ true);

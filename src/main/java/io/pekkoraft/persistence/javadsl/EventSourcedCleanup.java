@@ -13,47 +13,60 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.persistence.SnapshotMetadata;
 
 /**
- * Deletes events and snapshots without their actors, like the class of this name in
- * pekko-persistence-r2dbc.
+ * Deletes events and snapshots from the event store without involving the persistent actors that
+ * own them. This class corresponds to the class of the same name in pekko-persistence-r2dbc.
  *
  * <pre>{@code
  * new EventSourcedCleanup(system).deleteAll("Cart|17", false);
  * }</pre>
  *
- * <p>Stop an actor before you delete data that it needs. This class checks neither recoveries nor
- * projections; {@code ctl cleanup} does. With {@code resetSequenceNumber}, the id counts from 1
- * again. Avoid using it afterwards, because its numbers would repeat.
+ * <p>Stop an actor before you delete data that it needs. This class does not check whether an
+ * entity can still recover after the deletion, or whether a projection still needs the data. The
+ * command {@code ctl cleanup} of the command-line tool does make such checks.
  *
- * <p>Thread-safe. Each change goes into the audit log. An operation fails if the store does not
- * answer within {@code pekko-raft.persistence.timeout}, and may then be repeated.
+ * <p>If you pass true for {@code resetSequenceNumber}, the sequence numbers of the persistence id
+ * restart at 1. Avoid using that persistence id afterward, because its sequence numbers would
+ * repeat.
+ *
+ * <p>This class is thread-safe. Each change is recorded in the audit log. An operation fails if the
+ * event store does not answer within {@code pekko-raft.persistence.timeout}, and may then be
+ * retried.
  */
 @ApiMayChange
 public final class EventSourcedCleanup {
   private final PluginStore store;
   private final EntityChanges changes;
 
-  /** For the default namespace. */
+  /** Creates a cleanup tool for the events and snapshots of the default replicated journal. */
   public EventSourcedCleanup(ClassicActorSystemProvider system) {
     this(system, PluginSections.JOURNAL);
   }
 
   /**
-   * For the namespace of a replicated journal. Throws an {@link IllegalArgumentException} if the id
-   * names another plugin.
+   * Creates a cleanup tool for the namespace of the given journal plugin. A namespace separates the
+   * persistence ids of one tenant from those of other tenants.
+   *
+   * @param pluginId the configuration path of a replicated journal plugin of this library
+   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin
    */
   public EventSourcedCleanup(ClassicActorSystemProvider system, String pluginId) {
     this.store = PluginStore.of(system, pluginId);
     this.changes = new EntityChanges(store.client(), store.timeout(), store.namespace());
   }
 
-  /** Deletes the events up to and including a sequence number. Snapshots stay. */
+  /**
+   * Deletes the events of a persistence id up to and including {@code toSequenceNr}. Snapshots are
+   * kept.
+   */
   public CompletionStage<Done> deleteEventsTo(String persistenceId, long toSequenceNr) {
     return store.forCaller(changes.deleteEventsTo(persistenceId, toSequenceNr));
   }
 
   /**
-   * Deletes all events. Snapshots stay. Without a reset, the id stays listed, and its numbers
-   * continue.
+   * Deletes all events of a persistence id. Snapshots are kept.
+   *
+   * @param resetSequenceNumber if true, the sequence numbers of the persistence id restart at 1. If
+   *     false, they continue, and queries for persistence ids still list the id
    */
   public CompletionStage<Done> deleteAllEvents(String persistenceId, boolean resetSequenceNumber) {
     return store.forCaller(
@@ -64,51 +77,56 @@ public final class EventSourcedCleanup {
   }
 
   /**
-   * Calls {@link #deleteAllEvents(String, boolean)} for one id after the other, up to the first
-   * failure.
+   * Calls {@link #deleteAllEvents(String, boolean)} for each persistence id in turn, and stops at
+   * the first failure.
    */
   public CompletionStage<Done> deleteAllEvents(
       List<String> persistenceIds, boolean resetSequenceNumber) {
     return EntityChanges.inTurn(persistenceIds, id -> deleteAllEvents(id, resetSequenceNumber));
   }
 
-  /** Deletes all snapshots of an id. Events stay. */
+  /** Deletes all snapshots of a persistence id. Events are kept. */
   public CompletionStage<Done> deleteSnapshot(String persistenceId) {
     return store.forCaller(changes.deleteSnapshots(persistenceId));
   }
 
-  /** Calls {@link #deleteSnapshot(String)} for one id after the other, up to the first failure. */
+  /**
+   * Calls {@link #deleteSnapshot(String)} for each persistence id in turn, and stops at the first
+   * failure.
+   */
   public CompletionStage<Done> deleteSnapshots(List<String> persistenceIds) {
     return EntityChanges.inTurn(persistenceIds, id -> deleteSnapshot(id));
   }
 
   /**
-   * Deletes the events that the newest snapshot includes; none if there is no snapshot. Snapshots
-   * stay.
+   * Deletes the events of a persistence id up to and including the sequence number of its newest
+   * snapshot. If there is no snapshot, nothing is deleted. Snapshots are kept.
    */
   public CompletionStage<Done> cleanupBeforeSnapshot(String persistenceId) {
     return store.forCaller(changes.deleteEventsBeforeSnapshot(persistenceId));
   }
 
   /**
-   * Calls {@link #cleanupBeforeSnapshot(String)} for one id after the other, up to the first
-   * failure.
+   * Calls {@link #cleanupBeforeSnapshot(String)} for each persistence id in turn, and stops at the
+   * first failure.
    */
   public CompletionStage<Done> cleanupBeforeSnapshot(List<String> persistenceIds) {
     return EntityChanges.inTurn(persistenceIds, id -> cleanupBeforeSnapshot(id));
   }
 
   /**
-   * Keeps this many snapshots, at least 1. Deletes the older ones, and the events that the oldest
-   * kept one includes.
+   * Deletes all but the newest snapshots of a persistence id, and deletes the events up to and
+   * including the sequence number of the oldest remaining snapshot.
+   *
+   * @param snapshotsToKeep the number of snapshots to keep, at least 1
    */
   public CompletionStage<Done> cleanupBeforeSnapshot(String persistenceId, int snapshotsToKeep) {
     return cleanupBeforeSnapshot(persistenceId, snapshotsToKeep, Long.MAX_VALUE);
   }
 
   /**
-   * Calls {@link #deleteBeforeSnapshot(String, int, long)}, and deletes the events that the oldest
-   * kept snapshot includes.
+   * Deletes old snapshots as {@link #deleteBeforeSnapshot(String, int, long)} does, and then
+   * deletes the events up to and including the sequence number of the oldest remaining snapshot.
    */
   public CompletionStage<Done> cleanupBeforeSnapshot(
       String persistenceId, int snapshotsToKeep, long keepAfter) {
@@ -120,19 +138,25 @@ public final class EventSourcedCleanup {
         .thenApply(deleted -> Done.done());
   }
 
-  /** Like {@link #deleteBeforeSnapshot(String, int, long)}, whatever the age of the snapshots. */
+  /**
+   * Deletes all but the newest {@code snapshotsToKeep} snapshots of a persistence id, regardless of
+   * their age. See {@link #deleteBeforeSnapshot(String, int, long)}.
+   */
   public CompletionStage<Optional<SnapshotMetadata>> deleteBeforeSnapshot(
       String persistenceId, int snapshotsToKeep) {
     return deleteBeforeSnapshot(persistenceId, snapshotsToKeep, Long.MAX_VALUE);
   }
 
   /**
-   * Deletes old snapshots. Events stay.
+   * Deletes the old snapshots of a persistence id. Events are kept.
    *
-   * @param snapshotsToKeep at least 1
-   * @param keepAfter in milliseconds since 1970. Later snapshots stay too
-   * @return the oldest snapshot that stays, if the id has any
-   * @throws IllegalArgumentException if an argument is too small
+   * @param snapshotsToKeep the minimum number of newest snapshots to keep, at least 1
+   * @param keepAfter a time in milliseconds since the Unix epoch. Snapshots with a later timestamp
+   *     are also kept
+   * @return the metadata of the oldest remaining snapshot, or empty if the persistence id has no
+   *     snapshot
+   * @throws IllegalArgumentException if {@code snapshotsToKeep} is less than 1, or {@code
+   *     keepAfter} is negative
    */
   public CompletionStage<Optional<SnapshotMetadata>> deleteBeforeSnapshot(
       String persistenceId, int snapshotsToKeep, long keepAfter) {
@@ -144,9 +168,13 @@ public final class EventSourcedCleanup {
   }
 
   /**
-   * Deletes all events and snapshots atomically. The id is no longer listed, unless it also has a
-   * durable state, which stays. The deletion uses up one sequence number, so the next write of a
-   * running actor fails.
+   * Deletes all events and snapshots of a persistence id atomically. A durable state with the same
+   * id is kept. Unless there is such a state, queries for persistence ids no longer list the id.
+   *
+   * <p>The deletion consumes one sequence number, so the next write of an actor that is still
+   * running fails.
+   *
+   * @param resetSequenceNumber if true, the sequence numbers of the persistence id restart at 1
    */
   public CompletionStage<Done> deleteAll(String persistenceId, boolean resetSequenceNumber) {
     return store.forCaller(
@@ -157,7 +185,8 @@ public final class EventSourcedCleanup {
   }
 
   /**
-   * Calls {@link #deleteAll(String, boolean)} for one id after the other, up to the first failure.
+   * Calls {@link #deleteAll(String, boolean)} for each persistence id in turn, and stops at the
+   * first failure.
    */
   public CompletionStage<Done> deleteAll(List<String> persistenceIds, boolean resetSequenceNumber) {
     return EntityChanges.inTurn(persistenceIds, id -> deleteAll(id, resetSequenceNumber));

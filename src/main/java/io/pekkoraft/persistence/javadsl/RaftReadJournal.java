@@ -22,20 +22,24 @@ import org.apache.pekko.persistence.query.typed.javadsl.LoadEventQuery;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Persistence Query for the events of persistent actors, on any node. Thread-safe.
+ * The Persistence Query read journal for the events that persistent actors have written to the
+ * replicated journal. It can be used on any node, and is thread-safe.
  *
  * <pre>{@code
  * PersistenceQuery.get(system).getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
  * }</pre>
  *
- * <p>All queries deliver events in the same order. A current query includes all that was
- * acknowledged before it began, and fails with a {@link io.pekkoraft.RaftException} if a group does
- * not answer within {@code pekko-raft.persistence.timeout}. A live query waits instead.
+ * <p>All queries deliver events in the same order. A current query (a method whose name starts with
+ * {@code current}) includes all events that were acknowledged before the query started. It fails
+ * with a {@link io.pekkoraft.RaftException} if one of the Raft groups that store the events does
+ * not answer within {@code pekko-raft.persistence.timeout}. A live query waits for the group
+ * instead of failing.
  *
- * <p>Offsets are {@link Sequence}s, and valid for any query, which begins after them. {@code
- * Offset.noOffset()} and 0 stand for the beginning, and {@code Offset.timestamp} for a time by the
- * nodes' clocks. An offset of another type, or of a history that a restore has discarded, fails the
- * stream with an {@link IllegalArgumentException}.
+ * <p>Offsets are {@link Sequence}s. An offset from one query is valid for any other query, and a
+ * query starts after the given offset. {@code Offset.noOffset()} and the sequence 0 select the
+ * beginning, and {@code Offset.timestamp} selects a time according to the clocks of the nodes. The
+ * stream fails with an {@link IllegalArgumentException} if the offset has another type, or if it
+ * belongs to events that were discarded by a restore from a backup.
  */
 @DoNotInherit
 public interface RaftReadJournal
@@ -51,43 +55,58 @@ public interface RaftReadJournal
         EventTimestampQuery,
         LoadEventQuery {
   /**
-   * The highest sequence number of a persistence id; empty if it has none. Since Pekko 1.2, the
-   * read journal is also a {@code CurrentLastSequenceNumberByPersistenceIdQuery}.
+   * Returns the highest sequence number of a persistence id, or empty if the id has no sequence
+   * number. With Pekko 1.2 or later, the read journal also implements {@code
+   * CurrentLastSequenceNumberByPersistenceIdQuery}.
    */
   CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(String persistenceId);
 
-  /** The plugin id, which {@code include "pekko-raft-persistence"} defines. */
+  /**
+   * Returns the plugin id of this read journal. The plugin is defined by {@code include
+   * "pekko-raft-persistence"} in the application's configuration.
+   */
   static String Identifier() {
     return "pekko-raft.persistence.query";
   }
 
   /**
-   * The events of several entity types in one range of slices, in the order of their commits.
-   * Unlike a merge of one query for each type, it can resume after the offset of any event.
+   * Returns a live stream of the events of several entity types in one range of slices, in commit
+   * order. Unlike a merge of separate queries for each type, this query can be resumed from the
+   * offset of any event that it has delivered.
    *
-   * @param entityTypes from 1 to 64 different ones. Their order and any repetitions have no effect
-   * @param maxSlice inclusive
-   * @throws IllegalArgumentException if the number of types or the slices are out of range
+   * @param entityTypes 1 to 64 distinct entity types. Their order and any duplicates are ignored
+   * @param maxSlice the last slice of the range, inclusive
+   * @throws IllegalArgumentException if the number of entity types or the slices are out of range
    */
   <E> Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
       List<String> entityTypes, int minSlice, int maxSlice, Offset offset);
 
-  /** Like {@link #eventsBySlices(List, int, int, Offset)}, as a current query. */
+  /**
+   * Returns the same events as {@link #eventsBySlices(List, int, int, Offset)}, but the stream
+   * completes after the events that are currently stored.
+   */
   <E>
       Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlices(
               List<String> entityTypes, int minSlice, int maxSlice, Offset offset);
 
-  /** Like {@link #eventsByTag}, for the events of all persistence ids. */
+  /**
+   * Returns a live stream of the events of all persistence ids after {@code offset}. It behaves
+   * like {@link #eventsByTag} without the filter by tag.
+   */
   Source<EventEnvelope, NotUsed> allEvents(Offset offset);
 
-  /** Like {@link #currentEventsByTag}, for the events of all persistence ids. */
+  /**
+   * Returns the currently stored events of all persistence ids after {@code offset}. The stream
+   * behaves like {@link #currentEventsByTag} without the filter by tag.
+   */
   Source<EventEnvelope, NotUsed> currentAllEvents(Offset offset);
 
   /**
-   * The offset from which a query starts now, whatever the clocks say: it leaves out the writes
-   * that were acknowledged before this call, and has all that begin after its result. Fails like a
-   * current query.
+   * Returns an offset with which a query starts at the present moment, independently of the nodes'
+   * clocks. A query from this offset excludes the writes that were acknowledged before this call,
+   * and includes all writes that start after the result is available. The result fails under the
+   * same conditions as a current query, such as {@link #currentAllEvents}.
    */
   CompletionStage<Sequence> currentOffset();
 }

@@ -1,4 +1,7 @@
-/** For Java: the read journal of Persistence Query, and the tools that delete stored data. */
+/**
+ * The Java API of the replicated journal: the read journal for Persistence Query, and the tools
+ * that delete stored events, snapshots and durable states.
+ */
 @NullMarked
 package io.pekkoraft.persistence.javadsl;
 

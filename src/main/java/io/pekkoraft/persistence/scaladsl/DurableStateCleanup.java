@@ -9,48 +9,63 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Deletes durable states without their actors, like the class of this name in
- * pekko-persistence-r2dbc.
+ * Deletes durable states from the event store without involving the persistent actors that own
+ * them. This class corresponds to the class of the same name in pekko-persistence-r2dbc.
  *
  * <pre>{@code
  * new DurableStateCleanup(system).deleteState("Cart|17", resetRevisionNumber = false)
  * }</pre>
  *
- * <p>Stop an actor before you delete data that it needs. This class checks neither recoveries nor
- * projections; {@code ctl cleanup} does. With {@code resetRevisionNumber}, the id counts from 1
- * again. Avoid using it afterwards, because its numbers would repeat.
+ * <p>Stop an actor before you delete data that it needs. This class does not check whether an
+ * entity can still recover after the deletion, or whether a projection still needs the data. The
+ * command {@code ctl cleanup} of the command-line tool does make such checks.
  *
- * <p>Thread-safe. Each change goes into the audit log. An operation fails if the store does not
- * answer within {@code pekko-raft.persistence.timeout}, and may then be repeated.
+ * <p>If you pass true for {@code resetRevisionNumber}, the revision numbers of the persistence id
+ * restart at 1. Avoid using that persistence id afterward, because its revision numbers would
+ * repeat.
+ *
+ * <p>This class is thread-safe. Each change is recorded in the audit log. An operation fails if the
+ * event store does not answer within {@code pekko-raft.persistence.timeout}, and may then be
+ * retried.
  */
 @ApiMayChange
 public final class DurableStateCleanup {
   private final io.pekkoraft.persistence.javadsl.DurableStateCleanup cleanup;
 
-  /** For the default namespace. */
+  /**
+   * Creates a cleanup tool for the durable states of the default plugin, {@code
+   * pekko-raft.persistence.state}.
+   */
   public DurableStateCleanup(ClassicActorSystemProvider system) {
     this(system, "pekko-raft.persistence.state");
   }
 
   /**
-   * For the namespace of a replicated state store. Throws an {@link IllegalArgumentException} if
-   * the id names another plugin.
+   * Creates a cleanup tool for the namespace of the given durable state plugin. A namespace
+   * separates the persistence ids of one tenant from those of other tenants.
+   *
+   * @param pluginId the configuration path of a replicated durable state plugin of this library
+   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin
    */
   public DurableStateCleanup(ClassicActorSystemProvider system, String pluginId) {
     this.cleanup = new io.pekkoraft.persistence.javadsl.DurableStateCleanup(system, pluginId);
   }
 
   /**
-   * Deletes the state, if there is one. Without a reset, the deletion takes the next revision, and
-   * queries deliver it. Events and snapshots under the same id stay.
+   * Deletes the durable state of a persistence id, if it has a state. Events and snapshots with the
+   * same persistence id are kept.
+   *
+   * @param resetRevisionNumber if true, the revision numbers of the persistence id restart at 1,
+   *     and queries may miss the deletion. If false, the deletion is stored as the next revision,
+   *     and queries deliver it
    */
   public Future<Done> deleteState(String persistenceId, boolean resetRevisionNumber) {
     return PluginStore.toScala(cleanup.deleteState(persistenceId, resetRevisionNumber));
   }
 
   /**
-   * Calls {@link #deleteState(String, boolean)} for one id after the other, up to the first
-   * failure.
+   * Calls {@link #deleteState(String, boolean)} for each persistence id in turn, and stops at the
+   * first failure.
    */
   public Future<Done> deleteStates(Seq<String> persistenceIds, boolean resetRevisionNumber) {
     return PluginStore.toScala(

@@ -13,81 +13,97 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * Deletes events and snapshots without their actors, like the class of this name in
- * pekko-persistence-r2dbc.
+ * Deletes events and snapshots from the event store without involving the persistent actors that
+ * own them. This class corresponds to the class of the same name in pekko-persistence-r2dbc.
  *
  * <pre>{@code
  * new EventSourcedCleanup(system).deleteAll("Cart|17", resetSequenceNumber = false)
  * }</pre>
  *
- * <p>Stop an actor before you delete data that it needs. This class checks neither recoveries nor
- * projections; {@code ctl cleanup} does. With {@code resetSequenceNumber}, the id counts from 1
- * again. Avoid using it afterwards, because its numbers would repeat.
+ * <p>Stop an actor before you delete data that it needs. This class does not check whether an
+ * entity can still recover after the deletion, or whether a projection still needs the data. The
+ * command {@code ctl cleanup} of the command-line tool does make such checks.
  *
- * <p>Thread-safe. Each change goes into the audit log. An operation fails if the store does not
- * answer within {@code pekko-raft.persistence.timeout}, and may then be repeated.
+ * <p>If you pass true for {@code resetSequenceNumber}, the sequence numbers of the persistence id
+ * restart at 1. Avoid using that persistence id afterward, because its sequence numbers would
+ * repeat.
+ *
+ * <p>This class is thread-safe. Each change is recorded in the audit log. An operation fails if the
+ * event store does not answer within {@code pekko-raft.persistence.timeout}, and may then be
+ * retried.
  */
 @ApiMayChange
 public final class EventSourcedCleanup {
   private final io.pekkoraft.persistence.javadsl.EventSourcedCleanup cleanup;
 
-  /** For the default namespace. */
+  /** Creates a cleanup tool for the events and snapshots of the default replicated journal. */
   public EventSourcedCleanup(ClassicActorSystemProvider system) {
     this(system, PluginSections.JOURNAL);
   }
 
   /**
-   * For the namespace of a replicated journal. Throws an {@link IllegalArgumentException} if the id
-   * names another plugin.
+   * Creates a cleanup tool for the namespace of the given journal plugin. A namespace separates the
+   * persistence ids of one tenant from those of other tenants.
+   *
+   * @param pluginId the configuration path of a replicated journal plugin of this library
+   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin
    */
   public EventSourcedCleanup(ClassicActorSystemProvider system, String pluginId) {
     this.cleanup = new io.pekkoraft.persistence.javadsl.EventSourcedCleanup(system, pluginId);
   }
 
-  /** Deletes the events up to and including a sequence number. Snapshots stay. */
+  /**
+   * Deletes the events of a persistence id up to and including {@code toSequenceNr}. Snapshots are
+   * kept.
+   */
   public Future<Done> deleteEventsTo(String persistenceId, long toSequenceNr) {
     return PluginStore.toScala(cleanup.deleteEventsTo(persistenceId, toSequenceNr));
   }
 
   /**
-   * Deletes all events. Snapshots stay. Without a reset, the id stays listed, and its numbers
-   * continue.
+   * Deletes all events of a persistence id. Snapshots are kept.
+   *
+   * @param resetSequenceNumber if true, the sequence numbers of the persistence id restart at 1. If
+   *     false, they continue, and queries for persistence ids still list the id
    */
   public Future<Done> deleteAllEvents(String persistenceId, boolean resetSequenceNumber) {
     return PluginStore.toScala(cleanup.deleteAllEvents(persistenceId, resetSequenceNumber));
   }
 
   /**
-   * Calls {@link #deleteAllEvents(String, boolean)} for one id after the other, up to the first
-   * failure.
+   * Calls {@link #deleteAllEvents(String, boolean)} for each persistence id in turn, and stops at
+   * the first failure.
    */
   public Future<Done> deleteAllEvents(Seq<String> persistenceIds, boolean resetSequenceNumber) {
     return PluginStore.toScala(
         cleanup.deleteAllEvents(CollectionConverters.asJava(persistenceIds), resetSequenceNumber));
   }
 
-  /** Deletes all snapshots of an id. Events stay. */
+  /** Deletes all snapshots of a persistence id. Events are kept. */
   public Future<Done> deleteSnapshot(String persistenceId) {
     return PluginStore.toScala(cleanup.deleteSnapshot(persistenceId));
   }
 
-  /** Calls {@link #deleteSnapshot(String)} for one id after the other, up to the first failure. */
+  /**
+   * Calls {@link #deleteSnapshot(String)} for each persistence id in turn, and stops at the first
+   * failure.
+   */
   public Future<Done> deleteSnapshots(Seq<String> persistenceIds) {
     return PluginStore.toScala(
         cleanup.deleteSnapshots(CollectionConverters.asJava(persistenceIds)));
   }
 
   /**
-   * Deletes the events that the newest snapshot includes; none if there is no snapshot. Snapshots
-   * stay.
+   * Deletes the events of a persistence id up to and including the sequence number of its newest
+   * snapshot. If there is no snapshot, nothing is deleted. Snapshots are kept.
    */
   public Future<Done> cleanupBeforeSnapshot(String persistenceId) {
     return PluginStore.toScala(cleanup.cleanupBeforeSnapshot(persistenceId));
   }
 
   /**
-   * Calls {@link #cleanupBeforeSnapshot(String)} for one id after the other, up to the first
-   * failure.
+   * Calls {@link #cleanupBeforeSnapshot(String)} for each persistence id in turn, and stops at the
+   * first failure.
    */
   public Future<Done> cleanupBeforeSnapshot(Seq<String> persistenceIds) {
     return PluginStore.toScala(
@@ -95,16 +111,18 @@ public final class EventSourcedCleanup {
   }
 
   /**
-   * Keeps this many snapshots, at least 1. Deletes the older ones, and the events that the oldest
-   * kept one includes.
+   * Deletes all but the newest snapshots of a persistence id, and deletes the events up to and
+   * including the sequence number of the oldest remaining snapshot.
+   *
+   * @param snapshotsToKeep the number of snapshots to keep, at least 1
    */
   public Future<Done> cleanupBeforeSnapshot(String persistenceId, int snapshotsToKeep) {
     return PluginStore.toScala(cleanup.cleanupBeforeSnapshot(persistenceId, snapshotsToKeep));
   }
 
   /**
-   * Calls {@link #deleteBeforeSnapshot(String, int, long)}, and deletes the events that the oldest
-   * kept snapshot includes.
+   * Deletes old snapshots as {@link #deleteBeforeSnapshot(String, int, long)} does, and then
+   * deletes the events up to and including the sequence number of the oldest remaining snapshot.
    */
   public Future<Done> cleanupBeforeSnapshot(
       String persistenceId, int snapshotsToKeep, long keepAfter) {
@@ -112,7 +130,10 @@ public final class EventSourcedCleanup {
         cleanup.cleanupBeforeSnapshot(persistenceId, snapshotsToKeep, keepAfter));
   }
 
-  /** Like {@link #deleteBeforeSnapshot(String, int, long)}, whatever the age of the snapshots. */
+  /**
+   * Deletes all but the newest {@code snapshotsToKeep} snapshots of a persistence id, regardless of
+   * their age. See {@link #deleteBeforeSnapshot(String, int, long)}.
+   */
   public Future<Option<SnapshotMetadata>> deleteBeforeSnapshot(
       String persistenceId, int snapshotsToKeep) {
     return PluginStore.toScala(
@@ -122,12 +143,15 @@ public final class EventSourcedCleanup {
   }
 
   /**
-   * Deletes old snapshots. Events stay.
+   * Deletes the old snapshots of a persistence id. Events are kept.
    *
-   * @param snapshotsToKeep at least 1
-   * @param keepAfter in milliseconds since 1970. Later snapshots stay too
-   * @return the oldest snapshot that stays, if the id has any
-   * @throws IllegalArgumentException if an argument is too small
+   * @param snapshotsToKeep the minimum number of newest snapshots to keep, at least 1
+   * @param keepAfter a time in milliseconds since the Unix epoch. Snapshots with a later timestamp
+   *     are also kept
+   * @return the metadata of the oldest remaining snapshot, or empty if the persistence id has no
+   *     snapshot
+   * @throws IllegalArgumentException if {@code snapshotsToKeep} is less than 1, or {@code
+   *     keepAfter} is negative
    */
   public Future<Option<SnapshotMetadata>> deleteBeforeSnapshot(
       String persistenceId, int snapshotsToKeep, long keepAfter) {
@@ -138,16 +162,21 @@ public final class EventSourcedCleanup {
   }
 
   /**
-   * Deletes all events and snapshots atomically. The id is no longer listed, unless it also has a
-   * durable state, which stays. The deletion uses up one sequence number, so the next write of a
-   * running actor fails.
+   * Deletes all events and snapshots of a persistence id atomically. A durable state with the same
+   * id is kept. Unless there is such a state, queries for persistence ids no longer list the id.
+   *
+   * <p>The deletion consumes one sequence number, so the next write of an actor that is still
+   * running fails.
+   *
+   * @param resetSequenceNumber if true, the sequence numbers of the persistence id restart at 1
    */
   public Future<Done> deleteAll(String persistenceId, boolean resetSequenceNumber) {
     return PluginStore.toScala(cleanup.deleteAll(persistenceId, resetSequenceNumber));
   }
 
   /**
-   * Calls {@link #deleteAll(String, boolean)} for one id after the other, up to the first failure.
+   * Calls {@link #deleteAll(String, boolean)} for each persistence id in turn, and stops at the
+   * first failure.
    */
   public Future<Done> deleteAll(Seq<String> persistenceIds, boolean resetSequenceNumber) {
     return PluginStore.toScala(

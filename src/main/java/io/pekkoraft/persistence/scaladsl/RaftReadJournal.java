@@ -22,8 +22,9 @@ import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
 
 /**
- * The {@linkplain io.pekkoraft.persistence.javadsl.RaftReadJournal read journal} with Pekko's Scala
- * interfaces.
+ * The Persistence Query read journal for the events of the replicated journal, with Pekko's Scala
+ * interfaces. See the {@linkplain io.pekkoraft.persistence.javadsl.RaftReadJournal Java read
+ * journal} for the guarantees, offsets and errors.
  *
  * <pre>{@code
  * PersistenceQuery(system).readJournalFor[RaftReadJournal](RaftReadJournal.Identifier)
@@ -43,42 +44,57 @@ public interface RaftReadJournal
         EventTimestampQuery,
         LoadEventQuery {
   /**
-   * The highest sequence number of a persistence id, as a {@code Long}; empty if it has none. Since
-   * Pekko 1.2, the read journal is also a {@code CurrentLastSequenceNumberByPersistenceIdQuery}.
+   * Returns the highest sequence number of a persistence id as a {@code Long}, or {@code None} if
+   * the id has no sequence number. With Pekko 1.2 or later, the read journal also implements {@code
+   * CurrentLastSequenceNumberByPersistenceIdQuery}.
    */
   Future<Option<Object>> currentLastSequenceNumberByPersistenceId(String persistenceId);
 
-  /** The plugin id, which {@code include "pekko-raft-persistence"} defines. */
+  /**
+   * Returns the plugin id of this read journal. The plugin is defined by {@code include
+   * "pekko-raft-persistence"} in the application's configuration.
+   */
   static String Identifier() {
     return "pekko-raft.persistence.query";
   }
 
   /**
-   * The events of several entity types in one range of slices, in the order of their commits.
-   * Unlike a merge of one query for each type, it can resume after the offset of any event.
+   * Returns a live stream of the events of several entity types in one range of slices, in commit
+   * order. Unlike a merge of separate queries for each type, this query can be resumed from the
+   * offset of any event that it has delivered.
    *
-   * @param entityTypes from 1 to 64 different ones. Their order and any repetitions have no effect
-   * @param maxSlice inclusive
-   * @throws IllegalArgumentException if the number of types or the slices are out of range
+   * @param entityTypes 1 to 64 distinct entity types. Their order and any duplicates are ignored
+   * @param maxSlice the last slice of the range, inclusive
+   * @throws IllegalArgumentException if the number of entity types or the slices are out of range
    */
   <E> Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
       Seq<String> entityTypes, int minSlice, int maxSlice, Offset offset);
 
-  /** Like {@link #eventsBySlices(Seq, int, int, Offset)}, as a current query. */
+  /**
+   * Returns the same events as {@link #eventsBySlices(Seq, int, int, Offset)}, but the stream
+   * completes after the events that are currently stored.
+   */
   <E>
       Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
           currentEventsBySlices(Seq<String> entityTypes, int minSlice, int maxSlice, Offset offset);
 
-  /** Like {@link #eventsByTag}, for the events of all persistence ids. */
+  /**
+   * Returns a live stream of the events of all persistence ids after {@code offset}. It behaves
+   * like {@link #eventsByTag} without the filter by tag.
+   */
   Source<EventEnvelope, NotUsed> allEvents(Offset offset);
 
-  /** Like {@link #currentEventsByTag}, for the events of all persistence ids. */
+  /**
+   * Returns the currently stored events of all persistence ids after {@code offset}. The stream
+   * behaves like {@link #currentEventsByTag} without the filter by tag.
+   */
   Source<EventEnvelope, NotUsed> currentAllEvents(Offset offset);
 
   /**
-   * The offset from which a query starts now, whatever the clocks say: it leaves out the writes
-   * that were acknowledged before this call, and has all that begin after its result. Fails like a
-   * current query.
+   * Returns an offset with which a query starts at the present moment, independently of the nodes'
+   * clocks. A query from this offset excludes the writes that were acknowledged before this call,
+   * and includes all writes that start after the result is available. The result fails under the
+   * same conditions as a current query, such as {@link #currentAllEvents}.
    */
   Future<Sequence> currentOffset();
 }

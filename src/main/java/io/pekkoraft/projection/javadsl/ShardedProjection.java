@@ -13,8 +13,9 @@ import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 
 /**
- * Divides the slices among the instances of a projection, and spreads those over the cluster with
- * Pekko's {@code ShardedDaemonProcess}. Call it on every node:
+ * Runs a projection as several instances that each read a range of Pekko's 1024 slices, and
+ * distributes the instances over the cluster with Pekko's {@code ShardedDaemonProcess}. Call {@code
+ * init} on every node:
  *
  * <pre>{@code
  * ShardedProjection.init(system, "balances", 4, (id, minSlice, maxSlice) ->
@@ -26,33 +27,43 @@ import org.apache.pekko.projection.ProjectionId;
  *         Balances::process));
  * }</pre>
  *
- * <p>A rolling deployment may change the number of instances. The old ones run until the last old
- * node has left, and then the new ones continue each slice where it was. That holds only for the
- * projections of {@code RaftProjection}. The application adds {@code pekko-cluster-sharding-typed}.
+ * <p>If the projection is created by {@code RaftProjection}, a rolling deployment may change the
+ * number of instances. The old instances run until the last node of the old release has left the
+ * cluster, and the new instances then continue each slice from its stored offset. Other kinds of
+ * projections do not support this.
+ *
+ * <p>The application must add the dependency {@code pekko-cluster-sharding-typed}.
  */
 public final class ShardedProjection {
   private ShardedProjection() {}
 
-  /** Creates the projection of one instance, each time that it starts on a node. */
+  /**
+   * Creates the {@code Projection} for one instance. The factory is called each time that the
+   * instance starts on a node.
+   */
   @FunctionalInterface
   public interface Factory {
     /**
      * Returns a projection that reads the slices from {@code minSlice} to {@code maxSlice}.
      *
-     * @param id for the projection; its key is the range of slices, such as {@code 0-255}
-     * @param maxSlice inclusive
+     * @param id the id that the projection must use. Its key is the range of slices, such as {@code
+     *     0-255}
+     * @param maxSlice the last slice of the range, inclusive
      */
     Projection<?> create(ProjectionId id, int minSlice, int maxSlice);
   }
 
   /**
-   * Runs the instances on any nodes.
+   * Starts the instances of a projection on the nodes of the cluster, with the default settings of
+   * {@code ShardedDaemonProcess}.
    *
-   * @param name of the projection, and of its view if it has one
-   * @param instances from 1 to 1024
-   * @throws IllegalArgumentException if the name is invalid, or the number is out of range
-   * @throws IllegalStateException if this actor system has initialized the name before. A
-   *     projection has one source; for several entity types, see {@link
+   * @param name the name of the projection, which must also be the name of its view if it fills a
+   *     view
+   * @param instances the number of instances, from 1 to 1024
+   * @throws IllegalArgumentException if the name is invalid, or the number of instances is out of
+   *     range
+   * @throws IllegalStateException if {@code init} has already been called with this name in this
+   *     actor system. A projection has only one source. To read several entity types, use {@link
    *     RaftProjection#eventsBySlices}
    */
   public static void init(ActorSystem<?> system, String name, int instances, Factory factory) {
@@ -60,8 +71,8 @@ public final class ShardedProjection {
   }
 
   /**
-   * Like {@link #init(ActorSystem, String, int, Factory)}, with settings such as the role of the
-   * nodes that run the instances.
+   * Starts the instances of a projection like {@link #init(ActorSystem, String, int, Factory)}, but
+   * with the given settings, such as the role of the nodes that run the instances.
    */
   public static void init(
       ActorSystem<?> system,
@@ -75,7 +86,8 @@ public final class ShardedProjection {
       throw new IllegalArgumentException(
           "instances must be from 1 to " + Slices.COUNT + ", but was " + instances + ".");
     }
-    // A daemon would start again and fail with it several times a second.
+    // Validate the name here, because with an invalid name each daemon process would fail and
+    // restart several times a second.
     StoreProjection.requireValid(ProjectionId.of(name, "0-" + (Slices.COUNT - 1)));
     var local = LocalInstances.get(system);
     if (!local.addSharded(name)) {
@@ -100,8 +112,10 @@ public final class ShardedProjection {
       int instances,
       ShardedDaemonProcessSettings settings,
       Factory factory) {
-    // Under one name, the releases would share their daemons: a node would be asked for numbers
-    // that it does not have, and during a rollout some slices would have no instance.
+    // Include the number of instances in the name of the daemon processes. Otherwise two releases
+    // with different numbers would share their daemon processes: a node could be asked to start an
+    // instance number that its release does not have, and during a rolling deployment some slices
+    // would have no instance.
     var daemons = name + "-" + instances;
     ShardedDaemonProcess.get(system)
         .init(

@@ -1,13 +1,15 @@
 package io.pekkoraft.projection.javadsl;
 
 /**
- * Changes the rows of a view for one envelope. The changes are committed exactly once, with the
- * envelope's offset.
+ * The function with which a projection updates the rows of its view (a read model in the event
+ * store) for one envelope. The changes are committed exactly once, together with the envelope's
+ * offset.
  *
- * <p><b>The handler itself runs more than once for an envelope,</b> like the function of a
- * compare-and-set loop: first to find out which rows it reads, and again if another instance has
- * changed them. So it must depend only on its arguments, and have no other effect. Send messages
- * and call services from a projection {@linkplain RaftProjection#atLeastOnce without a view}.
+ * <p><b>The handler itself runs more than once for an envelope,</b> like the function in a
+ * compare-and-set loop. It runs first to discover which rows it reads, and it runs again if another
+ * instance of the projection has changed those rows. The handler must therefore depend only on its
+ * arguments, and have no side effects. To send messages or call services, use a projection
+ * {@linkplain RaftProjection#atLeastOnce without a view}.
  *
  * @param <E> the type of the envelopes
  * @param <R> the type of the rows
@@ -15,10 +17,12 @@ package io.pekkoraft.projection.javadsl;
 @FunctionalInterface
 public interface ViewHandler<E, R> {
   /**
-   * Reads and changes rows. If it throws or its changes can't be stored, they are discarded, and
-   * the projection's recovery strategy applies.
+   * Reads and changes the rows of the view for one envelope. If this method throws an exception or
+   * its changes cannot be stored, the changes are discarded, and the projection's recovery strategy
+   * applies.
    *
-   * @param rows valid only during this call, on its thread
+   * @param rows the transaction through which the handler accesses the rows. It may be used only
+   *     during this call, and only on the calling thread
    */
   void process(ViewTransaction<R> rows, E envelope) throws Exception;
 }

@@ -19,30 +19,48 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Reads a {@link View}, on any node. It needs no Pekko Projection. Thread-safe, and cheap to
- * create.
+ * Reads a {@link View}, which is a read model that a projection maintains in the event store. A
+ * reader works on any node, and does not require Pekko Projection on the class path. Readers are
+ * thread-safe and cheap to create.
  *
- * <p>A read sees every commit of the projection that has ended before it began, and the projection
- * follows the events by about 100 ms, unless a reader waits. To see a write, call {@link
- * #awaitEvent} first. A view whose projection has never run is empty, and the first read of it logs
- * a warning. A read fails with a {@link RaftException} if the view's group does not answer within
- * {@code pekko-raft.persistence.timeout}, and with an {@link IllegalStateException} if a row can't
- * be deserialized, if an index is still being filled, or if an instance of the projection was
- * rejected because events of its source were deleted.
+ * <p>A read sees every commit of the projection that completed before the read started. The
+ * projection normally lags about 100 ms behind the events, and commits sooner if a reader is
+ * waiting. To be sure that a read reflects a particular event, call {@link #awaitEvent} first. A
+ * view whose projection has never run is empty, and the first read of such a view logs a warning.
  *
- * <p>The methods that take keys concern the view's unnamed table, or the one that {@link #table}
- * has chosen. A query names its table itself. They throw an {@link IllegalArgumentException} for a
- * table that the view does not declare, and for a key of another type than the table's.
+ * <p>The methods with key parameters operate on the view's unnamed table, or on the table that was
+ * selected with {@link #table}. The methods with a query parameter operate on the table of that
+ * query.
  *
- * <p>A change that exceeds one Raft command is seen wholly or not at all, by all methods but {@link
- * #stream}; reads wait while it is applied. Apart from that, a result is read in parts of up to
- * about 128 KiB, each at one instant; the first part of a stream has at most 64 rows, and a part of
- * a count has 100 000. A row that is not changed meanwhile is delivered once. A row whose indexed
- * value changes may be delivered at both places or at neither. After the switch of a rebuild, the
- * next part or page has the new rows. If the view is dropped meanwhile, the read fails with an
- * {@link IllegalStateException}.
+ * <p><b>Errors.</b> A method throws an {@link IllegalArgumentException} if the view does not
+ * declare the table, or if a key does not have the table's key type. A read fails with a {@link
+ * RaftException} if the Raft group that stores the view does not answer within {@code
+ * pekko-raft.persistence.timeout}. A read fails with an {@link IllegalStateException} in these
+ * cases:
  *
- * @param <R> the type of the rows in the table for the methods that take keys
+ * <ul>
+ *   <li>A row cannot be deserialized.
+ *   <li>The queried index is still being filled from the existing rows.
+ *   <li>An instance of the projection was not allowed to start, because events of its source had
+ *       been deleted.
+ *   <li>The view is dropped during the read.
+ * </ul>
+ *
+ * <b>Consistency of large results.</b> A result is read in parts of up to about 128 KiB. The first
+ * part of a stream has at most 64 rows, and one part of a count covers up to 100,000 rows. Each
+ * part reflects the view at one instant, but the projection may commit between two parts:
+ *
+ * <ul>
+ *   <li>A row that does not change during the read is delivered exactly once.
+ *   <li>A row whose indexed value changes may be delivered at both its old and its new position, or
+ *       at neither.
+ *   <li>A change that is too large for one Raft command is seen either completely or not at all, by
+ *       all methods except {@link #stream}. Reads wait while such a change is applied.
+ *   <li>If a rebuild of the view completes and replaces the rows, the next part or page contains
+ *       the new rows.
+ * </ul>
+ *
+ * @param <R> the row type of the table on which the methods with key parameters operate
  */
 public final class ViewReader<R> {
   private final ViewReads<R> reads;
@@ -57,35 +75,49 @@ public final class ViewReader<R> {
   }
 
   /**
-   * Creates a reader that waits for the events of another namespace than the default journal's.
+   * Creates a reader for a view whose events come from a journal with a different namespace (a
+   * separate set of persistence ids and tags) than the default journal. {@link #awaitEvent} and
+   * {@link #awaitCurrent} then wait for the events of that namespace.
    *
-   * @throws IllegalArgumentException unless the id is that of a replicated plugin
+   * @param pluginId the plugin id of the journal
+   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin of
+   *     this library
    */
   public static <R> ViewReader<R> of(
       ClassicActorSystemProvider system, View<R> view, String pluginId) {
     return new ViewReader<>(ViewReads.of(system, view, pluginId));
   }
 
-  /** A reader for the keys of another table of the view. */
+  /** Returns a reader whose methods with key parameters operate on the given table of the view. */
   public <T> ViewReader<T> table(ViewTable<T> table) {
     return new ViewReader<>(reads.table(table));
   }
 
   /**
-   * Waits until the view includes an event, so that the reads which begin afterwards see it, on any
-   * node. It also waits for the entity's earlier events in all sources that the view has begun to
-   * read. An event that the source or the handler ignores counts as included. Cancelling the result
-   * ends the wait.
+   * Waits until the view includes an event, so that all reads that start afterward, on any node,
+   * see the effect of the event. The method also waits for the entity's earlier events in all
+   * sources that the view has started to read. An event that the source or the handler ignores
+   * counts as included. Canceling the result stops the wait.
    *
-   * @param sequenceNr of a stored event, from 1. An entity gets it from {@code lastSequenceNumber}
-   * @param timeout positive, and at most 30 days
-   * @return fails with a {@link java.util.concurrent.TimeoutException} that says what is missing,
-   *     also if no instance reads the event's entity type or any of its tags; with a {@link
-   *     java.util.NoSuchElementException} if the entity has not reached that number; with {@link
-   *     RaftException.Overloaded} if 4096 readers already wait at the view's leader; and with an
-   *     {@link IllegalStateException} if the event or an earlier one of its entity may have been
-   *     skipped or missed, if it is deleted and the view reads only tags, or if the view's source
-   *     is not this store
+   * <p>The result fails with one of these exceptions:
+   *
+   * <ul>
+   *   <li>A {@link java.util.concurrent.TimeoutException} if the timeout expires. The message
+   *       states what is missing. The wait also times out if no instance of the projection reads
+   *       the event's entity type or any of its tags.
+   *   <li>A {@link java.util.NoSuchElementException} if the entity has not reached the sequence
+   *       number.
+   *   <li>{@link RaftException.Overloaded} if 4096 readers are already waiting on the node that
+   *       leads the view's Raft group.
+   *   <li>An {@link IllegalStateException} if the projection may have skipped or missed the event
+   *       or an earlier event of the entity, if the event is deleted and the view reads only by
+   *       tags, or if the view's source is not this event store.
+   * </ul>
+   *
+   * @param sequenceNr the sequence number of a stored event, at least 1. An entity can obtain it
+   *     from {@code lastSequenceNumber}
+   * @param timeout the maximum time to wait, which must be positive and at most 30 days
+   * @return a stage that completes when the view includes the event
    * @throws IllegalArgumentException if an argument is out of range
    */
   public CompletionStage<Done> awaitEvent(String persistenceId, long sequenceNr, Duration timeout) {
@@ -94,61 +126,72 @@ public final class ViewReader<R> {
 
   /**
    * Waits until the view includes all events or durable states of its source that were acknowledged
-   * before the call, apart from its skipped events and an accepted gap. It asks each group of the
-   * store, and waits for the slowest instance. Cancelling the result ends the wait.
+   * before this call. The wait ignores events that the projection has skipped, and deleted events
+   * whose loss has been accepted (see {@link RaftProjection#acceptingGap}). The method contacts
+   * each Raft group of the event store, and waits for the slowest instance of the projection.
+   * Canceling the result stops the wait.
    *
-   * @param sources the tags or entity types that the view reads, at least one. The store learns of
-   *     an instance only when it starts, so the wait lasts until each of these is read
-   * @param timeout positive, and at most 30 days
-   * @return fails with a {@link java.util.concurrent.TimeoutException} that says what is missing,
-   *     and with an {@link IllegalStateException} if the view is incomplete, or if its source is
-   *     not this store
+   * @param sources the tags or entity types that the view reads, at least one. The event store
+   *     learns of a projection instance only when the instance starts, so the wait continues until
+   *     each of these sources is being read
+   * @param timeout the maximum time to wait, which must be positive and at most 30 days
+   * @return a stage that completes when the view has caught up. It fails with a {@link
+   *     java.util.concurrent.TimeoutException} that states what is missing if the timeout expires,
+   *     and with an {@link IllegalStateException} if the view is incomplete (for example, because
+   *     it has missed events) or its source is not this event store
    * @throws IllegalArgumentException if an argument is out of range
    */
   public CompletionStage<Done> awaitCurrent(Collection<String> sources, Duration timeout) {
     return reads.awaitCurrent(sources, timeout);
   }
 
-  /** The row with a key, if there is one. */
+  /** Returns the row with the given key, or empty if there is no such row. */
   public CompletionStage<Optional<R>> get(String key) {
     return reads.get(key);
   }
 
-  /** Like {@link #get(String)}. */
+  /** Returns the row with the given key, or empty if there is no such row. */
   public CompletionStage<Optional<R>> get(ViewKey key) {
     return reads.get(key);
   }
 
   /**
-   * The rows that exist for some keys, in their order. It takes one request for about 128 KiB.
+   * Returns the rows with the given keys, in the order of {@code keys}. Keys without a row are
+   * omitted from the map. The method sends one request for about every 128 KiB of rows.
    *
-   * @param keys up to 10 000 {@code String}s or {@code ViewKey}s
-   * @throws IllegalArgumentException if there are more
+   * @param keys up to 10,000 {@code String}s or {@code ViewKey}s
+   * @throws IllegalArgumentException if there are more than 10,000 distinct keys
    */
   public <K> CompletionStage<Map<K, R>> getAll(Collection<K> keys) {
     return reads.getAll(keys);
   }
 
   /**
-   * The number of rows of a query. The store counts them without sending any, but its time grows
-   * with their number. For a count of millions that is read often, let the handler keep it in a
-   * row.
+   * Returns the number of rows that a query selects. The event store counts the rows without
+   * transferring them, but the time that this takes grows with the number of rows. If you often
+   * need a count of millions of rows, let the projection's handler maintain the count in a row
+   * instead.
    */
   public CompletionStage<Long> count(ViewQuery<?, ?> query) {
     return reads.count(query);
   }
 
   /**
-   * The first rows of a query. Only the last page has fewer than the limit. It fails with an {@link
-   * IllegalArgumentException} if the limit or the query's page token is invalid.
+   * Returns a page with the first rows that a query selects. Only the last page has fewer rows than
+   * {@code limit}. To read the next page, pass the page's token to {@link ViewQuery#after}. The
+   * result fails with an {@link IllegalArgumentException} if the limit or the query's page token is
+   * invalid.
    *
-   * @param limit from 1 to 10 000
+   * @param limit the maximum number of rows, from 1 to 10,000
    */
   public <T> CompletionStage<ViewPage<T>> page(ViewQuery<T, ?> query, int limit) {
     return reads.page(query, limit, ViewPage::new);
   }
 
-  /** All rows of a query, which are read as the stream demands them. */
+  /**
+   * Returns a stream of all rows that a query selects. The rows are read from the event store as
+   * the stream demands them.
+   */
   public <T> Source<ViewRow<T>, NotUsed> stream(ViewQuery<T, ?> query) {
     return reads.stream(query);
   }

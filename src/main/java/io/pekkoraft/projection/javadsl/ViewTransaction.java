@@ -13,12 +13,14 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * The rows of a view as one call of a {@link ViewHandler} sees them: with the changes of all
- * earlier envelopes, and its own. The result is as if all instances had taken turns, also for
- * queries (serializable).
+ * Gives one call of a {@link ViewHandler} read and write access to the rows of a view (a read model
+ * in the event store). The handler sees the changes of all earlier envelopes, and its own changes.
+ * Transactions are serializable, including their queries: the result is the same as if the
+ * instances of the projection had processed their envelopes one at a time.
  *
- * <p>The methods that take keys concern the view's unnamed table, or the one that {@link #table}
- * has chosen. A query names its table itself.
+ * <p>The methods with key parameters operate on the view's unnamed table, or on the table that was
+ * selected with {@link #table}. The methods with a query parameter operate on the table of that
+ * query.
  *
  * <pre>{@code
  * rows.table(CUSTOMERS).put(id, new Customer(name));
@@ -26,15 +28,17 @@ import java.util.function.UnaryOperator;
  * rows.deleteAll(LINES.byKey().within(orderId));
  * }</pre>
  *
- * <p>If a method needs rows that are not loaded yet, it may end the handler's call, which is
- * repeated with them. After four such calls for an envelope, it waits for them instead.
+ * <p>If a method needs rows that have not been loaded from the event store yet, it may abort the
+ * handler's call. The handler is then called again after the rows have been loaded. After four such
+ * calls for one envelope, the method blocks until the rows are loaded instead.
  *
- * <p>One call may read 64 MiB, and change 32 MiB of keys, rows and index entries. Beyond that, it
- * fails with an {@link IllegalArgumentException}. So does a key of another type than the table's,
- * and a table or an index that the {@link View} does not declare. A row that can't be deserialized
- * causes an {@link IllegalStateException}.
+ * <p>One call of the handler may read up to 64 MiB, and change up to 32 MiB of keys, rows and index
+ * entries. If it exceeds these limits, it fails with an {@link IllegalArgumentException}. The same
+ * exception is thrown if a key does not have the table's key type, or if the {@link View} does not
+ * declare a table or an index. A row that cannot be deserialized causes an {@link
+ * IllegalStateException}.
  *
- * @param <R> the type of the rows in the table for the methods that take keys
+ * @param <R> the row type of the table on which the methods with key parameters operate
  */
 public final class ViewTransaction<R> {
   private final TableCall<R> call;
@@ -43,99 +47,121 @@ public final class ViewTransaction<R> {
     this.call = call;
   }
 
-  /** The same transaction, for the keys of another table of the view. */
+  /**
+   * Returns an object for the same transaction whose methods with key parameters operate on the
+   * given table of the view.
+   */
   public <T> ViewTransaction<T> table(ViewTable<T> table) {
     return new ViewTransaction<>(call.table(table));
   }
 
-  /** The row with a key, if there is one. */
+  /** Returns the row with the given key, or empty if there is no such row. */
   public Optional<R> get(String key) {
     return call.get(key);
   }
 
-  /** Like {@link #get(String)}. */
+  /** Returns the row with the given key, or empty if there is no such row. */
   public Optional<R> get(ViewKey key) {
     return call.get(key);
   }
 
   /**
-   * The rows that exist for some keys, in their order. It is faster than a {@code get} for each.
+   * Returns the rows with the given keys, in the order of {@code keys}. Keys without a row are
+   * omitted from the map. This method is faster than calling {@code get} for each key.
    *
-   * @param keys {@code String}s or {@code ViewKey}s
+   * @param keys the keys, which are {@code String}s or {@code ViewKey}s
    */
   public <K> Map<K, R> getAll(Collection<K> keys) {
     return call.getAll(keys);
   }
 
   /**
-   * Inserts or replaces a row, with its index entries.
+   * Inserts or replaces the row with the given key, and updates the table's indexes.
    *
-   * @throws IllegalArgumentException if the row can't be serialized, or if it, its key or an
-   *     indexed value exceeds the limits of a {@link View}
+   * @throws IllegalArgumentException if the row cannot be serialized, or if the row, its key or an
+   *     indexed value exceeds the size limits of a {@link View}
    */
   public void put(String key, R row) {
     call.put(key, row);
   }
 
-  /** Like {@link #put(String, Object)}. */
+  /**
+   * Inserts or replaces the row with the given key, as described for {@link #put(String, Object)}.
+   */
   public void put(ViewKey key, R row) {
     call.put(key, row);
   }
 
   /**
-   * Like {@code get} and then {@code put}. It is faster for a handler that changes many rows,
-   * because they are all loaded together.
+   * Replaces the row with the given key by the result of applying {@code change} to it. The effect
+   * is the same as that of {@code get} followed by {@code put}, but this method is faster for a
+   * handler that changes many rows, because the rows are all loaded together.
    *
-   * @param initial takes the place of an absent row, and is passed to {@code change}, which must
-   *     not modify it
+   * @param initial the value that is passed to {@code change} if the row does not exist. The
+   *     function must not modify this object
    */
   public void update(String key, R initial, UnaryOperator<R> change) {
     call.update(key, initial, change);
   }
 
-  /** Like {@link #update(String, Object, UnaryOperator)}. */
+  /**
+   * Updates or inserts the row with the given key, as described for {@link #update(String, Object,
+   * UnaryOperator)}.
+   */
   public void update(ViewKey key, R initial, UnaryOperator<R> change) {
     call.update(key, initial, change);
   }
 
-  /** Deletes a row with its index entries, if there is one. */
+  /**
+   * Deletes the row with the given key, together with its index entries. The method does nothing if
+   * there is no such row.
+   */
   public void delete(String key) {
     call.delete(key);
   }
 
-  /** Like {@link #delete(String)}. */
+  /**
+   * Deletes the row with the given key, together with its index entries. The method does nothing if
+   * there is no such row.
+   */
   public void delete(ViewKey key) {
     call.delete(key);
   }
 
-  /** All rows of a query. If its index is still being filled, the projection waits for that. */
+  /**
+   * Returns all rows that a query selects. If the query's index is still being filled from the
+   * existing rows, the projection waits until the index is complete.
+   */
   public <T> List<ViewRow<T>> query(ViewQuery<T, ?> query) {
     return call.query(query, Integer.MAX_VALUE);
   }
 
   /**
-   * The first rows of a query.
+   * Returns the first rows that a query selects.
    *
-   * @param limit from 1
+   * @param limit the maximum number of rows, at least 1
    */
   public <T> List<ViewRow<T>> query(ViewQuery<T, ?> query, int limit) {
     return call.query(query, limit);
   }
 
-  /** The number of rows of a query. It loads all their keys. */
+  /**
+   * Returns the number of rows that a query selects. The method loads the keys of all these rows.
+   */
   public long count(ViewQuery<?, ?> query) {
     return call.count(query);
   }
 
   /**
-   * Replaces each row that a query selects now, like {@code UPDATE ... WHERE}. Each is changed
-   * once, also if that moves it within the query's index.
+   * Applies {@code change} to each row that a query currently selects, like {@code UPDATE ...
+   * WHERE} in SQL. Each row is changed once, even if the change moves the row to another position
+   * in the query's index.
    */
   public <T> void updateAll(ViewQuery<T, ?> query, UnaryOperator<T> change) {
     call.updateAll(query, change);
   }
 
-  /** Deletes all rows of a query, like {@code DELETE ... WHERE}. */
+  /** Deletes all rows that a query selects, like {@code DELETE ... WHERE} in SQL. */
   public void deleteAll(ViewQuery<?, ?> query) {
     call.deleteAll(query);
   }

@@ -6,8 +6,9 @@ import io.pekkoraft.projection.View;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
- * The tables of a view in memory, to test a {@link ViewHandler} without a store or a projection. It
- * is the Scala twin of {@link io.pekkoraft.projection.javadsl.InMemoryTables}.
+ * An in-memory implementation of the tables of a view (a read model), for testing a {@link
+ * ViewHandler} without an event store or a running projection. This class is the Scala API for
+ * {@link io.pekkoraft.projection.javadsl.InMemoryTables}.
  *
  * @param <R> the type of the rows in the view's unnamed table
  */
@@ -19,27 +20,29 @@ public final class InMemoryTables<R> {
   }
 
   /**
-   * Creates the empty tables of a view.
+   * Creates empty in-memory tables for a view.
    *
-   * @param system only serializes the rows and runs the handler. It needs no settings of this
-   *     library, so that of a plain {@code ActorTestKit} will do
+   * @param system the actor system, which is used only to serialize the rows and to run the
+   *     handler. It needs no settings of this library, so the system of a plain {@code
+   *     ActorTestKit} is sufficient
    */
   public static <R> InMemoryTables<R> of(ClassicActorSystemProvider system, View<R> view) {
     return new InMemoryTables<>(new MemoryView<>(system, view));
   }
 
   /**
-   * Calls a handler as a projection would, so usually more than once, and commits its changes. It
-   * blocks until then. If the handler throws or its changes can't be stored, this method throws the
-   * same, and the tables stay as they were.
+   * Passes an envelope to a handler, and blocks until the handler's changes are committed to these
+   * tables. As in a real projection, the handler is usually called more than once for the envelope.
+   * If the handler throws an exception or its changes cannot be stored, this method rethrows the
+   * exception, and the tables are unchanged.
    */
   public <E> void process(ViewHandler<E, R> handler, E envelope) {
     view.commit(call -> handler.process(new ViewTransaction<>(TableCall.of(call)), envelope));
   }
 
   /**
-   * Reads these tables, for assertions and for the code that queries the view. It never has to wait
-   * for an event.
+   * Returns a reader for these tables, for use in assertions and in the code that queries the view.
+   * The reader's {@code awaitEvent} and {@code awaitCurrent} methods complete immediately.
    */
   public ViewReader<R> reader() {
     return new ViewReader<>(view.reads());

@@ -33,24 +33,28 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * Creates projections that keep their offsets, and optionally a {@link View}, in the event store.
- * It is the Scala twin of {@link io.pekkoraft.projection.javadsl.RaftProjection}.
+ * Creates projections that keep their offsets, and optionally a {@link View} (a read model), in the
+ * event store. An <em>instance</em> of a projection is the part that has one {@code ProjectionId}
+ * and its own offset. This class is the Scala API for {@link
+ * io.pekkoraft.projection.javadsl.RaftProjection}, which documents the requirements and settings.
  */
 public final class RaftProjection {
   private RaftProjection() {}
 
   /**
-   * Fills a view. The rows and the offset change in one commit, so each envelope takes effect
-   * exactly once, also if a node dies or two instances with the same id run at once. Instances with
-   * different keys may change the same rows. Envelopes that are waiting share a commit, so there is
-   * nothing to group.
+   * Creates a projection that fills a view. The changed rows and the offset are stored in the same
+   * commit, so each envelope takes effect exactly once, even if a node crashes or two instances
+   * with the same id run at the same time. Instances with different keys may change the same rows.
+   * Pending envelopes are committed together automatically, so you do not need to group them.
    *
-   * <p>The handler follows like a second parameter list, so that Scala 2.13 infers its types:
-   * {@code exactlyOnce(projectionId, sourceProvider, view) { (rows, envelope) => ... }}.
+   * <p>Pass the handler as if it were a second parameter list, which lets Scala 2.13 infer its
+   * types: {@code exactlyOnce(projectionId, sourceProvider, view) { (rows, envelope) => ... }}.
    *
-   * @param projectionId its name must be that of the view, or the instance logs an error and ends
-   * @param sourceProvider must give each envelope an offset of its own, and keep their order. An
-   *     instance fails if its source merges, splits, reorders or repeats envelopes
+   * @param projectionId the id of the instance. Its name must be the name of the view, or the
+   *     instance logs an error and stops
+   * @param sourceProvider the source, which must give each envelope a distinct offset and preserve
+   *     the order of the envelopes. The instance fails if its source merges, splits, reorders or
+   *     repeats envelopes
    */
   public static <O, E, R> Function1<ViewHandler<E, R>, ExactlyOnceProjection<O, E>> exactlyOnce(
       ProjectionId projectionId, SourceProvider<O, E> sourceProvider, View<R> view) {
@@ -65,11 +69,11 @@ public final class RaftProjection {
   }
 
   /**
-   * Calls a handler for each envelope, and stores the offset afterwards: by default after 100
-   * envelopes or 500 ms ({@code withSaveOffset}). After a crash, the envelopes since then are
-   * processed again.
+   * Creates a projection that calls a handler for each envelope and stores the offset afterward. By
+   * default, the offset is stored after 100 envelopes or 500 ms, which {@code withSaveOffset} can
+   * change. After a crash, the envelopes since the last stored offset are processed again.
    *
-   * @param handler creates a handler for each start and restart
+   * @param handler a factory that is called to create a handler at each start and restart
    */
   public static <O, E> AtLeastOnceProjection<O, E> atLeastOnce(
       ProjectionId projectionId,
@@ -80,11 +84,14 @@ public final class RaftProjection {
   }
 
   /**
-   * Calls a handler for groups of envelopes, by default of 20 or of 500 ms ({@code withGroup}), at
-   * least once. The offset is stored after each group. A recovery strategy that skips divides a
-   * failing group, and skips only the envelopes that fail alone.
+   * Creates a projection that calls a handler for groups of envelopes, with at-least-once
+   * processing. By default, a group is complete after 20 envelopes or 500 ms, which {@code
+   * withGroup} can change. The offset is stored after each group.
    *
-   * @param handler creates a handler for each start and restart
+   * <p>If a group fails and the recovery strategy is to skip, the projection splits the group, and
+   * skips only the envelopes that also fail individually.
+   *
+   * @param handler a factory that is called to create a handler at each start and restart
    */
   public static <O, E> GroupedProjection<O, E> groupedWithin(
       ProjectionId projectionId,
@@ -98,9 +105,9 @@ public final class RaftProjection {
   }
 
   /**
-   * Passes the envelopes through a flow, at least once. The offset of an element that leaves the
-   * flow counts for all earlier ones, so the flow may drop elements, but must not reorder or
-   * duplicate them.
+   * Creates a projection that passes the envelopes through a flow, with at-least-once processing.
+   * When the flow emits an element, all earlier envelopes count as processed too. The flow may
+   * therefore drop elements, but must not reorder or duplicate them.
    */
   public static <O, E> AtLeastOnceFlowProjection<O, E> atLeastOnceFlow(
       ProjectionId projectionId,
@@ -110,10 +117,10 @@ public final class RaftProjection {
   }
 
   /**
-   * Stores the offset of each envelope before it calls the handler. An envelope is lost if the
-   * handler or its node fails.
+   * Creates a projection that stores the offset of each envelope before it calls the handler. An
+   * envelope is lost if the handler or its node fails.
    *
-   * @param handler creates a handler for each start and restart
+   * @param handler a factory that is called to create a handler at each start and restart
    */
   public static <O, E> AtMostOnceProjection<O, E> atMostOnce(
       ProjectionId projectionId,
@@ -124,19 +131,20 @@ public final class RaftProjection {
   }
 
   /**
-   * A source with the events of several entity types in one range of slices, in the order of their
-   * commits. It takes the place of {@code EventSourcedProvider.eventsBySlices}, and continues from
-   * that source's offsets.
+   * Returns a source provider for the events of several entity types in one range of slices, in
+   * commit order. It can replace {@code EventSourcedProvider.eventsBySlices} in an existing
+   * projection, and continues from the offsets that were stored with that source.
    *
-   * <p>A later release may add a type that has no events before the offsets of the instances. An
-   * instance that would miss earlier events of an added type, or that leaves out one of its types,
-   * fails until the projection is rebuilt.
+   * <p>A later release of the application may add an entity type to the list, provided that the
+   * type has no events before the current offsets of the projection's instances. An instance fails
+   * until the projection is rebuilt if it would miss earlier events of an added type, or if one of
+   * its types has been removed from the list.
    *
    * @param readJournalPluginId {@code RaftReadJournal.Identifier()}, or the id of another read
-   *     journal of this store
-   * @param entityTypes from 1 to 64 different ones, or the instance fails at its start. Their order
-   *     and any repetitions have no effect
-   * @param maxSlice inclusive
+   *     journal of this event store
+   * @param entityTypes 1 to 64 distinct entity types. With any other number, the instance fails
+   *     when it starts. Their order and any duplicates are ignored
+   * @param maxSlice the last slice of the range, inclusive
    * @param <E> a common supertype of the events of all these entity types
    */
   public static <E> SourceProvider<Offset, EventEnvelope<E>> eventsBySlices(
@@ -150,15 +158,20 @@ public final class RaftProjection {
   }
 
   /**
-   * Lets a new instance begin after an offset, such as the one in its former offset table. The
-   * answer is stored at once, even if it is empty, so the table is needed only for the first start.
-   * After a rebuild or {@code clearOffset}, the instance begins with the first envelope. Slices
-   * that it takes over from another instance continue where they were. A view that begins after an
-   * offset reports that it is incomplete.
+   * Wraps a source so that a new projection instance starts after a given offset instead of with
+   * the first envelope. Use this, for example, to continue from the offset table of a projection
+   * that you are migrating from another database.
    *
-   * @param offset is called only until an answer is stored. If it fails, the instance restarts; if
-   *     it is empty, the instance begins with the first envelope
-   * @return a source for the factories of this class
+   * <p>The result of {@code offset} is stored immediately, even if it is empty, so the old table is
+   * needed only for the first start. The initial offset does not apply after a rebuild or {@code
+   * clearOffset}, when the instance starts with the first envelope. It also does not apply to
+   * slices that the instance takes over from another instance, which continue from that instance's
+   * offset. A view that starts after an initial offset is reported as incomplete.
+   *
+   * @param offset a function that looks up the initial offset. It is no longer called once its
+   *     result is stored. If the lookup fails, the instance restarts. If the result is empty, the
+   *     instance starts with the first envelope
+   * @return a source provider to pass to the factory methods of this class
    */
   public static <O, E> SourceProvider<O, E> withInitialOffset(
       SourceProvider<O, E> sourceProvider, Function0<Future<Option<O>>> offset) {
@@ -168,11 +181,17 @@ public final class RaftProjection {
   }
 
   /**
-   * Lets the projection begin although events of its source were deleted. Without this, such an
-   * instance fails at its start, because its result would silently lack them. The status shows the
-   * gap as accepted. Events that the projection misses later still raise the alert.
+   * Wraps a source so that the projection starts even if events of the source have already been
+   * deleted. Such missing events are called a <em>gap</em>. Without this wrapper, an instance with
+   * a gap fails when it starts, because its result would otherwise be incomplete without anyone
+   * noticing.
    *
-   * @return a source for the factories of this class
+   * <p>The projection's status shows the gap as accepted. If the projection misses further events
+   * later, the alert for an incomplete projection is still raised. Entities that were removed with
+   * the command {@code delete-entity} or {@code erase} before the projection started do not count
+   * as a gap.
+   *
+   * @return a source provider to pass to the factory methods of this class
    */
   public static <O, E> SourceProvider<O, E> acceptingGap(SourceProvider<O, E> sourceProvider) {
     return EnvelopeSource.ofScala(sourceProvider).acceptingGap();

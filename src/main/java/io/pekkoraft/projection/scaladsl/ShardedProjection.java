@@ -5,28 +5,36 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.sharding.typed.ShardedDaemonProcessSettings;
 
 /**
- * Divides the slices among the instances of a projection, and spreads those over the cluster. It is
- * the Scala twin of {@link io.pekkoraft.projection.javadsl.ShardedProjection}. Pass the factory as
- * {@code (id, minSlice, maxSlice) => projection}.
+ * Runs a projection as several instances that each read a range of Pekko's 1024 slices, and
+ * distributes the instances over the cluster. This class is the Scala API for {@link
+ * io.pekkoraft.projection.javadsl.ShardedProjection}. Pass the factory as {@code (id, minSlice,
+ * maxSlice) => projection}.
  */
 public final class ShardedProjection {
   private ShardedProjection() {}
 
   /**
-   * Runs the instances on any nodes.
+   * Starts the instances of a projection on the nodes of the cluster, with the default settings of
+   * {@code ShardedDaemonProcess}.
    *
-   * @param name of the projection, and of its view if it has one
-   * @param instances from 1 to 1024
-   * @throws IllegalArgumentException if the name is invalid, or the number is out of range
-   * @throws IllegalStateException if this actor system has initialized the name before. A
-   *     projection has one source; for several entity types, see {@link
+   * @param name the name of the projection, which must also be the name of its view if it fills a
+   *     view
+   * @param instances the number of instances, from 1 to 1024
+   * @throws IllegalArgumentException if the name is invalid, or the number of instances is out of
+   *     range
+   * @throws IllegalStateException if {@code init} has already been called with this name in this
+   *     actor system. A projection has only one source. To read several entity types, use {@link
    *     RaftProjection#eventsBySlices}
    */
   public static void init(ActorSystem<?> system, String name, int instances, Factory factory) {
     io.pekkoraft.projection.javadsl.ShardedProjection.init(system, name, instances, factory);
   }
 
-  /** The same with settings, such as the role of the nodes that run the instances. */
+  /**
+   * Starts the instances of a projection with the given settings, such as the role of the nodes
+   * that run the instances. The other parameters and the exceptions are the same as for the {@code
+   * init} method without settings.
+   */
   public static void init(
       ActorSystem<?> system,
       String name,

@@ -1,8 +1,9 @@
 package io.pekkoraft.projection.scaladsl;
 
 /**
- * Changes the rows of a view for one envelope. It runs more than once for an envelope, so it must
- * have no other effect: see {@link io.pekkoraft.projection.javadsl.ViewHandler}.
+ * The function with which a projection updates the rows of its view (a read model in the event
+ * store) for one envelope. The handler runs more than once for an envelope, so it must have no side
+ * effects. See {@link io.pekkoraft.projection.javadsl.ViewHandler} for details.
  *
  * @param <E> the type of the envelopes
  * @param <R> the type of the rows
@@ -10,9 +11,12 @@ package io.pekkoraft.projection.scaladsl;
 @FunctionalInterface
 public interface ViewHandler<E, R> {
   /**
-   * Reads and changes rows.
+   * Reads and changes the rows of the view for one envelope. If this method throws an exception or
+   * its changes cannot be stored, the changes are discarded, and the projection's recovery strategy
+   * applies.
    *
-   * @param rows valid only during this call, on its thread
+   * @param rows the transaction through which the handler accesses the rows. It may be used only
+   *     during this call, and only on the calling thread
    */
   void process(ViewTransaction<R> rows, E envelope) throws Exception;
 }

@@ -22,10 +22,12 @@ import scala.jdk.javaapi.DurationConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * Reads a {@link View}, on any node. {@link io.pekkoraft.projection.javadsl.ViewReader} has the
- * promises and the errors.
+ * Reads a {@link View}, which is a read model that a projection maintains in the event store. A
+ * reader works on any node. This class is the Scala API for {@link
+ * io.pekkoraft.projection.javadsl.ViewReader}, which documents the consistency guarantees and the
+ * errors.
  *
- * @param <R> the type of the rows in the table for the methods that take keys
+ * @param <R> the row type of the table on which the methods with key parameters operate
  */
 public final class ViewReader<R> {
   private final ViewReads<R> reads;
@@ -40,25 +42,30 @@ public final class ViewReader<R> {
   }
 
   /**
-   * Creates a reader that waits for the events of another namespace than the default journal's.
+   * Creates a reader for a view whose events come from a journal with a different namespace (a
+   * separate set of persistence ids and tags) than the default journal. {@link #awaitEvent} and
+   * {@link #awaitCurrent} then wait for the events of that namespace.
    *
-   * @throws IllegalArgumentException unless the id is that of a replicated plugin
+   * @param pluginId the plugin id of the journal
+   * @throws IllegalArgumentException if {@code pluginId} is not the id of a replicated plugin of
+   *     this library
    */
   public static <R> ViewReader<R> of(
       ClassicActorSystemProvider system, View<R> view, String pluginId) {
     return new ViewReader<>(ViewReads.of(system, view, pluginId));
   }
 
-  /** A reader for the keys of another table of the view. */
+  /** Returns a reader whose methods with key parameters operate on the given table of the view. */
   public <T> ViewReader<T> table(ViewTable<T> table) {
     return new ViewReader<>(reads.table(table));
   }
 
   /**
-   * Waits until the view includes an event, so that the reads which begin afterwards see it.
+   * Waits until the view includes an event, so that all reads that start afterward see the effect
+   * of the event. See {@link io.pekkoraft.projection.javadsl.ViewReader#awaitEvent} for the errors.
    *
-   * @param sequenceNr of a stored event, from 1
-   * @param timeout positive, and at most 30 days
+   * @param sequenceNr the sequence number of a stored event, at least 1
+   * @param timeout the maximum time to wait, which must be positive and at most 30 days
    */
   public Future<Done> awaitEvent(String persistenceId, long sequenceNr, FiniteDuration timeout) {
     return PluginStore.toScala(
@@ -66,10 +73,12 @@ public final class ViewReader<R> {
   }
 
   /**
-   * Waits until the view includes all of its source that was acknowledged before the call.
+   * Waits until the view includes all events or durable states of its source that were acknowledged
+   * before this call. See {@link io.pekkoraft.projection.javadsl.ViewReader#awaitCurrent} for the
+   * details and the errors.
    *
    * @param sources the tags or entity types that the view reads, at least one
-   * @param timeout positive, and at most 30 days
+   * @param timeout the maximum time to wait, which must be positive and at most 30 days
    */
   public Future<Done> awaitCurrent(
       scala.collection.Iterable<String> sources, FiniteDuration timeout) {
@@ -78,20 +87,21 @@ public final class ViewReader<R> {
             CollectionConverters.asJavaCollection(sources), DurationConverters.toJava(timeout)));
   }
 
-  /** The row with a key, if there is one. */
+  /** Returns the row with the given key, or {@code None} if there is no such row. */
   public Future<Option<R>> get(String key) {
     return PluginStore.toScala(reads.get(key).thenApply(OptionConverters::toScala));
   }
 
-  /** The row with a key, if there is one. */
+  /** Returns the row with the given key, or {@code None} if there is no such row. */
   public Future<Option<R>> get(ViewKey key) {
     return PluginStore.toScala(reads.get(key).thenApply(OptionConverters::toScala));
   }
 
   /**
-   * The rows that exist for some keys, in their order.
+   * Returns the rows with the given keys, in the order of {@code keys}. Keys without a row are
+   * omitted from the map.
    *
-   * @param keys up to 10 000 {@code String}s or {@code ViewKey}s
+   * @param keys up to 10,000 {@code String}s or {@code ViewKey}s
    */
   public <K> Future<Map<K, R>> getAll(scala.collection.Iterable<K> keys) {
     return PluginStore.toScala(
@@ -100,15 +110,19 @@ public final class ViewReader<R> {
             .thenApply(rows -> VectorMap.from(CollectionConverters.asScala(rows))));
   }
 
-  /** The number of rows of a query. A Java signature can't name Scala's {@code Long}. */
+  /**
+   * Returns the number of rows that a query selects. The result is a {@code java.lang.Long},
+   * because this class is written in Java, where a signature cannot refer to Scala's {@code Long}.
+   */
   public Future<Long> count(ViewQuery<?, ?> query) {
     return PluginStore.toScala(reads.count(query));
   }
 
   /**
-   * The first rows of a query. Only the last page has fewer than the limit.
+   * Returns a page with the first rows that a query selects. Only the last page has fewer rows than
+   * {@code limit}. To read the next page, pass the page's token to {@link ViewQuery#after}.
    *
-   * @param limit from 1 to 10 000
+   * @param limit the maximum number of rows, from 1 to 10,000
    */
   public <T> Future<ViewPage<T>> page(ViewQuery<T, ?> query, int limit) {
     return PluginStore.toScala(
@@ -121,7 +135,10 @@ public final class ViewReader<R> {
                     OptionConverters.toScala(token))));
   }
 
-  /** All rows of a query, which are read as the stream demands them. */
+  /**
+   * Returns a stream of all rows that a query selects. The rows are read from the event store as
+   * the stream demands them.
+   */
   public <T> Source<ViewRow<T>, NotUsed> stream(ViewQuery<T, ?> query) {
     return reads.stream(query).asScala();
   }

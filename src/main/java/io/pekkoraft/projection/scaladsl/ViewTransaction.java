@@ -15,11 +15,12 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * The rows of a view as one call of a {@link ViewHandler} sees them: with the changes of all
- * earlier envelopes, and its own. {@link io.pekkoraft.projection.javadsl.ViewTransaction} has the
- * promises, the limits and the errors.
+ * Gives one call of a {@link ViewHandler} read and write access to the rows of a view (a read model
+ * in the event store). The handler sees the changes of all earlier envelopes, and its own changes.
+ * This class is the Scala API for {@link io.pekkoraft.projection.javadsl.ViewTransaction}, which
+ * documents the guarantees, the limits and the errors.
  *
- * @param <R> the type of the rows in the table for the methods that take keys
+ * @param <R> the row type of the table on which the methods with key parameters operate
  */
 public final class ViewTransaction<R> {
   private final TableCall<R> call;
@@ -28,90 +29,115 @@ public final class ViewTransaction<R> {
     this.call = call;
   }
 
-  /** The same transaction, for the keys of another table of the view. */
+  /**
+   * Returns an object for the same transaction whose methods with key parameters operate on the
+   * given table of the view.
+   */
   public <T> ViewTransaction<T> table(ViewTable<T> table) {
     return new ViewTransaction<>(call.table(table));
   }
 
-  /** The row with a key, if there is one. */
+  /** Returns the row with the given key, or {@code None} if there is no such row. */
   public Option<R> get(String key) {
     return OptionConverters.toScala(call.get(key));
   }
 
-  /** The row with a key, if there is one. */
+  /** Returns the row with the given key, or {@code None} if there is no such row. */
   public Option<R> get(ViewKey key) {
     return OptionConverters.toScala(call.get(key));
   }
 
   /**
-   * The rows that exist for some keys, in their order.
+   * Returns the rows with the given keys, in the order of {@code keys}. Keys without a row are
+   * omitted from the map. This method is faster than calling {@code get} for each key.
    *
-   * @param keys {@code String}s or {@code ViewKey}s
+   * @param keys the keys, which are {@code String}s or {@code ViewKey}s
    */
   public <K> Map<K, R> getAll(Iterable<K> keys) {
     return VectorMap.from(
         CollectionConverters.asScala(call.getAll(CollectionConverters.asJavaCollection(keys))));
   }
 
-  /** Inserts or replaces a row, with its index entries. */
+  /** Inserts or replaces the row with the given key, and updates the table's indexes. */
   public void put(String key, R row) {
     call.put(key, row);
   }
 
-  /** Inserts or replaces a row, with its index entries. */
+  /** Inserts or replaces the row with the given key, and updates the table's indexes. */
   public void put(ViewKey key, R row) {
     call.put(key, row);
   }
 
   /**
-   * Like {@code get} and then {@code put}, but faster for many rows.
+   * Replaces the row with the given key by the result of applying {@code change} to it. The effect
+   * is the same as that of {@code get} followed by {@code put}, but this method is faster for a
+   * handler that changes many rows, because the rows are all loaded together.
    *
-   * @param initial takes the place of an absent row, and is passed to {@code change}
+   * @param initial the value that is passed to {@code change} if the row does not exist. The
+   *     function must not modify this object
    */
   public void update(String key, R initial, Function1<R, R> change) {
     call.update(key, initial, change::apply);
   }
 
-  /** Like {@link #update(String, Object, Function1)}. */
+  /**
+   * Updates or inserts the row with the given key, as described for {@link #update(String, Object,
+   * Function1)}.
+   */
   public void update(ViewKey key, R initial, Function1<R, R> change) {
     call.update(key, initial, change::apply);
   }
 
-  /** Deletes a row with its index entries, if there is one. */
+  /**
+   * Deletes the row with the given key, together with its index entries. The method does nothing if
+   * there is no such row.
+   */
   public void delete(String key) {
     call.delete(key);
   }
 
-  /** Deletes a row with its index entries, if there is one. */
+  /**
+   * Deletes the row with the given key, together with its index entries. The method does nothing if
+   * there is no such row.
+   */
   public void delete(ViewKey key) {
     call.delete(key);
   }
 
-  /** All rows of a query. */
+  /**
+   * Returns all rows that a query selects. If the query's index is still being filled from the
+   * existing rows, the projection waits until the index is complete.
+   */
   public <T> Seq<ViewRow<T>> query(ViewQuery<T, ?> query) {
     return query(query, Integer.MAX_VALUE);
   }
 
   /**
-   * The first rows of a query.
+   * Returns the first rows that a query selects.
    *
-   * @param limit from 1
+   * @param limit the maximum number of rows, at least 1
    */
   public <T> Seq<ViewRow<T>> query(ViewQuery<T, ?> query, int limit) {
     return CollectionConverters.asScala(call.query(query, limit)).toVector();
   }
 
-  /** The number of rows of a query. It loads all their keys. */
+  /**
+   * Returns the number of rows that a query selects. The method loads the keys of all these rows.
+   */
   public long count(ViewQuery<?, ?> query) {
     return call.count(query);
   }
 
-  /** Replaces each row that a query selects now, like {@code UPDATE ... WHERE}. */
+  /**
+   * Applies {@code change} to each row that a query currently selects, like {@code UPDATE ...
+   * WHERE} in SQL. Each row is changed once, even if the change moves the row to another position
+   * in the query's index.
+   */
   public <T> void updateAll(ViewQuery<T, ?> query, Function1<T, T> change) {
     call.updateAll(query, change::apply);
   }
 
-  /** Deletes all rows of a query, like {@code DELETE ... WHERE}. */
+  /** Deletes all rows that a query selects, like {@code DELETE ... WHERE} in SQL. */
   public void deleteAll(ViewQuery<?, ?> query) {
     call.deleteAll(query);
   }

@@ -1,6 +1,7 @@
 /**
- * Pekko Projection without a database, in Scala. Each type is documented by its twin in {@code
- * javadsl}.
+ * The Scala API for using Pekko Projection without an external database. Projections keep their
+ * offsets and views (read models) in the event store. For the full documentation of each type, see
+ * the type with the same name in {@code io.pekkoraft.projection.javadsl}.
  */
 @NullMarked
 package io.pekkoraft.projection.scaladsl;

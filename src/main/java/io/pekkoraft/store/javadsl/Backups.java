@@ -34,9 +34,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Backs up a running cluster, verifies backups, and founds a new cluster from one. Obtain an
- * instance from {@link #of}, with or without the journal; the static methods need no actor system.
- * Thread-safe.
+ * Backs up a running cluster, verifies backups, and restores a backup into the data directories of
+ * a new cluster. Obtain an instance from {@link #of}, which also works in a cluster that does not
+ * use the replicated journal. The static methods for verifying and restoring need no actor system.
+ * This class is thread-safe.
  *
  * <pre>{@code
  * var backup = Path.of("/backups/monday");
@@ -44,13 +45,25 @@ import org.apache.pekko.annotation.ApiMayChange;
  * Backups.restore(backup, RestoreTarget.of(List.of(Path.of("/data/restored"))));
  * }</pre>
  *
- * <p>A backup has all event groups as they were at one instant, and each plain group that has a
- * peer on this node as it was at an instant of its own. So it has each machine group, wherever its
- * replicas are. It includes every write that was acknowledged before the backup began.
+ * <p>A backup includes every write that was acknowledged before the backup started. It contains
+ * these Raft groups:
+ *
+ * <ul>
+ *   <li>All <em>event groups</em>, which hold the data of the event store, as they were at one
+ *       common instant.
+ *   <li>Each <em>machine group</em> (a state machine of the application that {@code ClusterRaft}
+ *       runs), regardless of which nodes store it. Each is captured at a separate instant.
+ *   <li>Each <em>plain group</em> (a group whose peers the application spawns itself) that has a
+ *       peer on this node. Each is captured at a separate instant.
+ * </ul>
+ *
+ * <p>This class also manages the <em>archive</em>, which is a continuous backup for point-in-time
+ * recovery. The archive consists of periodic full backups, called <em>base backups</em>, and the
+ * writes that follow them. See {@code docs/operations/backup.md}.
  */
 @ApiMayChange
 public final class Backups {
-  /** The default limit of a backup's bandwidth: 32 MiB/s. */
+  /** The default bandwidth limit for a backup, which is 32 MiB/s. */
   public static final long DEFAULT_BYTES_PER_SECOND = 32 << 20;
 
   private final ActorSystem<?> system;
@@ -61,26 +74,35 @@ public final class Backups {
     this.node = BackupNode.get(system);
   }
 
-  /** Returns the backups of the groups that an actor system runs. Starts no group. */
+  /**
+   * Returns an instance that backs up the Raft groups of an actor system. This method does not
+   * start any group.
+   */
   public static Backups of(ActorSystem<?> system) {
     return new Backups(requireNonNull(system, "system must not be null"));
   }
 
-  /** Like {@link #create(Path, long, Consumer)}, with {@link #DEFAULT_BYTES_PER_SECOND}. */
+  /**
+   * Writes a backup like {@link #create(Path, long, Consumer)}, with the bandwidth limit {@link
+   * #DEFAULT_BYTES_PER_SECOND} and without progress reports.
+   */
   public CompletableFuture<BackupInfo> create(Path directory) {
     return create(directory, DEFAULT_BYTES_PER_SECOND, progress -> {});
   }
 
   /**
-   * Writes a backup to a directory on this node, while the cluster keeps running. Writes to the
-   * event store wait for one or two round trips at the start, and at most 0.8 s at a time.
+   * Writes a backup to a directory on this node, while the cluster keeps running. At the start of
+   * the backup, writes to the event store are paused for one or two network round trips, and for at
+   * most 0.8 seconds at a time.
    *
-   * @param directory must be new or empty
-   * @param bytesPerSecond the limit of the bandwidth, at least 1 MiB/s
-   * @param progress called after each 256 KiB or so, on the thread that writes the backup. It
-   *     returns to 0 if a replica fails, because the backup then begins again, twice at most
-   * @return completes when the backup is durable; fails with a {@link BackupException}. Cancelling
-   *     it stops the backup, and deletes its files shortly afterwards
+   * @param directory the target directory, which must be empty or not exist yet
+   * @param bytesPerSecond the bandwidth limit, at least 1 MiB/s
+   * @param progress a callback that is invoked after about every 256 KiB, on the thread that writes
+   *     the backup. If a replica that is being read fails, the backup restarts, at most twice, and
+   *     the reported progress returns to 0
+   * @return a future that completes when the backup is durable, or fails with a {@link
+   *     BackupException}. Canceling the future stops the backup, and deletes its files shortly
+   *     afterward
    * @throws IllegalArgumentException if {@code bytesPerSecond} is too low
    */
   public CompletableFuture<BackupInfo> create(
@@ -99,44 +121,51 @@ public final class Backups {
   }
 
   /**
-   * The last complete backup of the cluster, whichever node or command has made it. Does not block.
-   * A node that was away at that time learns of it from the others, shortly after a call of this
-   * method. The value says nothing about what has happened to the files since.
+   * Returns the last complete backup of the cluster, regardless of which node or command created
+   * it. This method does not block. If this node was down or unreachable when the backup was made,
+   * it learns of the backup from the other nodes shortly after a call of this method. The result
+   * does not indicate whether the backup's files still exist or are intact.
    */
   public Optional<BackupInfo> last() {
     return node.last();
   }
 
   /**
-   * The state of the continuous archive; empty unless {@code pekko-raft.archive.location} is set.
-   * Does not block.
+   * Returns the status of the archive (the continuous backup), or empty if {@code
+   * pekko-raft.archive.location} is not set. This method does not block.
    */
   public Optional<ArchiveStatus> archive() {
     return archiveNode().map(ArchiveNode::status);
   }
 
   /**
-   * Lets this cluster write its archive although its ownership check has failed. {@link
-   * ArchiveStatus#problem} then says that the location was emptied or has gone back, the disks have
-   * other node names or paths, or a copy of them has written there. Call it only on the original
-   * cluster, after all copies have stopped. What such a copy has archived can't be restored
-   * afterwards.
+   * Allows this cluster to write to its archive (the continuous backup) although the ownership
+   * check has failed. That check prevents two copies of a cluster from writing to the same
+   * location. When it fails, {@link ArchiveStatus#problem} reports one of these causes: the
+   * location was emptied or reverted to an older state, the cluster's disks now have other node
+   * names or paths, or a cluster that runs on copies of these disks has written to the location.
    *
-   * @return completes when the archive advances. Fails with a {@link BackupException} if it needs
-   *     no override, belongs to another cluster, or does not advance within 15 s
+   * <p>Call this method only on the original cluster, after all copies have stopped. Data that such
+   * a copy has archived cannot be restored afterward.
+   *
+   * @return a stage that completes when the archive makes progress again. It fails with a {@link
+   *     BackupException} if the ownership check has not failed, if the archive belongs to another
+   *     cluster, or if the archive makes no progress within 15 seconds
    */
   public CompletionStage<ArchiveStatus> claimArchive() {
     return withArchive(ArchiveNode::claim);
   }
 
   /**
-   * Asks the archive for a new base backup, and notes that in the audit log. It shortens later
-   * restores. Data that was erased before this call expires when the base is as old as {@code
-   * pekko-raft.archive.retention}.
+   * Requests a new base backup (a full backup from which a restore starts) in the archive, and
+   * records the request in the audit log. A recent base backup shortens later restores. Data that
+   * was erased from the cluster before this call expires from the archive when the new base backup
+   * is as old as {@code pekko-raft.archive.retention}.
    *
-   * @return completes when the archive has recorded the request, which then outlasts restarts. The
-   *     base follows in the background. Fails with a {@link BackupException} if the archive is off,
-   *     or no node writes it at present, or after 10 s
+   * @return a stage that completes when the archive has recorded the request, which then survives
+   *     restarts. The base backup itself is taken later, in the background. The stage fails with a
+   *     {@link BackupException} if the archive is disabled, if no node is currently writing the
+   *     archive, or if the request is not recorded within 10 seconds
    */
   public CompletionStage<ArchiveStatus> requestBase() {
     return withArchive(ArchiveNode::requestBase);
@@ -152,15 +181,16 @@ public final class Backups {
         .orElseGet(() -> CompletableFuture.failedStage(ArchiveNode.isOff(system)));
   }
 
-  /** Like {@link #verify(Path, Consumer)}, without progress. */
+  /** Verifies a backup like {@link #verify(Path, Consumer)}, without progress reports. */
   public static BackupInfo verify(Path backup) {
     return verify(backup, progress -> {});
   }
 
   /**
-   * Reads a whole backup, and checks that it is complete and matches its checksums. Blocks.
+   * Reads a whole backup, and checks that it is complete and matches its checksums. This method
+   * blocks.
    *
-   * @throws BackupException if the backup can't be restored
+   * @throws BackupException if the backup cannot be restored
    */
   public static BackupInfo verify(Path backup, Consumer<BackupProgress> progress) {
     requireNonNull(backup, "backup must not be null");
@@ -168,19 +198,23 @@ public final class Backups {
     return BackupDirectory.open(backup).verify(progress);
   }
 
-  /** Like {@link #restore(Path, RestoreTarget, Consumer)}, without progress. */
+  /**
+   * Restores a backup like {@link #restore(Path, RestoreTarget, Consumer)}, without progress
+   * reports.
+   */
   public static RestoreResult restore(Path backup, RestoreTarget target) {
     return restore(backup, target, progress -> {});
   }
 
   /**
-   * Verifies a backup, and writes the data directories of a new cluster from it. Start one node on
-   * each directory afterwards. Blocks; an exception from {@code progress} cancels the restore. If
-   * the process is killed, the same call resumes the restore.
+   * Verifies a backup, and creates the data directories of a new cluster from it. Afterward, start
+   * one node on each directory. This method blocks. If the process is killed, calling the method
+   * again with the same arguments resumes the restore.
    *
-   * @param progress called by one thread at a time, which need not be the caller's
-   * @throws BackupException if the backup is damaged, or the target has data or does not suit the
-   *     backup. Nothing is changed then
+   * @param progress a callback that is invoked by one thread at a time, which may not be the
+   *     calling thread. If the callback throws an exception, the restore is canceled
+   * @throws BackupException if the backup is corrupt, or if the target already contains data or
+   *     does not match the backup. In these cases nothing is changed
    */
   public static RestoreResult restore(
       Path backup, RestoreTarget target, Consumer<BackupProgress> progress) {
@@ -192,11 +226,12 @@ public final class Backups {
   }
 
   /**
-   * The times that an archive can restore, in ascending order. It does not verify the objects.
-   * Blocks.
+   * Returns the time ranges to which an archive (a continuous backup) can be restored, in ascending
+   * order. This method blocks. It does not verify the contents of the archive.
    *
-   * @param archive a value of {@code pekko-raft.archive.location}
-   * @throws BackupException if the archive can't be read
+   * @param archive the location of the archive, in the format of {@code
+   *     pekko-raft.archive.location}
+   * @throws BackupException if the archive cannot be read
    */
   public static List<RestorableRange> listArchive(String archive) {
     try (var opened = Archive.at(archive)) {
@@ -205,9 +240,11 @@ public final class Backups {
   }
 
   /**
-   * Like {@link #listArchive}, but reads and checks all objects.
+   * Returns the restorable time ranges like {@link #listArchive}, but also reads and verifies all
+   * objects (files) of the archive.
    *
-   * @throws BackupException with the last good instant, if an object is missing, damaged or foreign
+   * @throws BackupException if an object is missing, is corrupt, or does not belong to this
+   *     archive. The message names the last instant that can be restored
    */
   public static List<RestorableRange> verifyArchive(
       String archive, Consumer<BackupProgress> progress) {
@@ -217,18 +254,26 @@ public final class Backups {
   }
 
   /**
-   * Writes the data directories of a new cluster, with the event store as it was at a time. Plain
-   * groups are those of the base backup before it. Machine groups have the state of their last
-   * snapshot before that time; see {@link RestoreResult#machineGroups}. Blocks; an exception from
-   * {@code progress} interrupts the restore.
+   * Creates the data directories of a new cluster from an archive (a continuous backup), with the
+   * event store as it was at the given time. This method blocks.
    *
-   * @param archive a value of {@code pekko-raft.archive.location}
-   * @param time empty for all that is archived. Otherwise the result has each write that was
-   *     acknowledged before it, and none that began after it, within a skew of 1 s. An event is
-   *     included at its own timestamp, and an atomic write as a whole
-   * @param progress called by one thread at a time, which need not be the caller's
-   * @throws BackupException with the nearest restorable instants, if the time is uncertain or not
-   *     in the archive. After the reason {@code FAILED}, the same call resumes the restore
+   * <p>The application's own state machines may be restored to an earlier state. Plain groups
+   * (groups whose peers the application spawns itself) are restored from the last base backup (full
+   * backup) before that time. Machine groups (groups that {@code ClusterRaft} runs) are restored
+   * from their last snapshot before that time; see {@link RestoreResult#machineGroups}.
+   *
+   * @param archive the location of the archive, in the format of {@code
+   *     pekko-raft.archive.location}
+   * @param time the time to restore, or empty to restore everything that is archived. The result
+   *     contains each write that was acknowledged before this time, and no write that started after
+   *     it, with a tolerance of 1 second for clock skew. If the time equals the timestamp of an
+   *     event, that event is included. An atomic write is included as a whole
+   * @param progress a callback that is invoked by one thread at a time, which may not be the
+   *     calling thread. If the callback throws an exception, the restore is interrupted
+   * @throws BackupException if the archive does not cover the time, or if the time is uncertain
+   *     because the clocks of the nodes disagreed or had just jumped. The message then names the
+   *     nearest restorable instants. If the exception has the reason {@code FAILED}, calling the
+   *     method again with the same arguments resumes the restore
    */
   public static RestoreResult restoreArchive(
       String archive,
@@ -240,11 +285,13 @@ public final class Backups {
   }
 
   /**
-   * Like {@link #restoreArchive}, up to an event and the rest of its atomic write. It depends on no
+   * Restores an archive like {@link #restoreArchive}, but up to and including a given event and the
+   * rest of that event's atomic write. Unlike a restore to a time, this does not depend on any
    * clock.
    *
-   * @param offset the value of the {@code Sequence} with which a query has delivered the event
-   * @throws BackupException with the offsets that the archive has, if this is none of them
+   * @param offset the value of the {@code Sequence} offset with which a query delivered the event
+   * @throws BackupException if the archive does not contain the offset. The message names the
+   *     offsets that the archive covers
    */
   public static RestoreResult restoreArchiveToOffset(
       String archive, long offset, RestoreTarget target, Consumer<BackupProgress> progress) {

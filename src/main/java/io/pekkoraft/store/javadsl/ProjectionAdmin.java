@@ -38,9 +38,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Shows and controls the projections that keep their offsets in the event store, and their views.
- * It works on any node, also one that has neither their classes nor Pekko Projection. Running
- * instances follow a change within about a second.
+ * Shows the status of the projections that keep their offsets in the event store, and pauses,
+ * rebuilds and repairs these projections and their views (read models). This class works on any
+ * node, even if neither the application's projection classes nor Pekko Projection are on the node's
+ * class path.
  *
  * <pre>{@code
  * var projections = RaftStore.get(system).projections();
@@ -48,9 +49,15 @@ import org.apache.pekko.annotation.ApiMayChange;
  * projections.pause("old-report").thenCompose(done -> projections.drop("old-report"));
  * }</pre>
  *
- * <p>Thread-safe; callbacks may block. A stage fails with a {@link NoSuchElementException} if there
- * is no such projection, instance, view or table, and with a {@link io.pekkoraft.RaftException} if
- * a group does not answer within {@code pekko-raft.client.timeout}.
+ * <p>A projection is identified by the name in its {@code ProjectionId}. It consists of
+ * <em>instances</em>, such as one for each tag or range of slices, which are identified by the key
+ * in their {@code ProjectionId}. Running instances react to a change within about one second. A
+ * <em>rebuild</em> makes a projection process all events again; see {@link #rebuild}.
+ *
+ * <p>This class is thread-safe, and callbacks on the returned stages may block. A stage fails with
+ * a {@link NoSuchElementException} if the projection, instance, view or table does not exist, and
+ * with a {@link io.pekkoraft.RaftException} if a Raft group of the event store does not answer
+ * within {@code pekko-raft.client.timeout}.
  */
 @ApiMayChange
 public final class ProjectionAdmin {
@@ -63,48 +70,60 @@ public final class ProjectionAdmin {
 
   ProjectionAdmin(ActorSystem<?> system) {
     this.system = system;
-    var client = Node.get(system).client(); // Starts the store, which the monitor needs.
+    var client = Node.get(system).client(); // This starts the event store, which the monitor needs.
     this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
     this.reader = new ProjectionReader(system, client, monitor);
     this.callbacks = RaftDispatchers.clients(system);
   }
 
   /**
-   * The status of all projections. The call needs no quorum, and does not fail: the result names
-   * the groups and nodes that have not answered within 2 s.
+   * Returns the status of all projections. The call needs no quorum, and does not fail. Instead,
+   * the result lists the Raft groups and nodes that did not answer within 2 seconds.
    */
   public CompletionStage<ProjectionStatus.Listing> list() {
     return forCaller(monitor.list(/* showsData= */ true));
   }
 
-  /** The status of one projection, with all changes that were complete before this call. */
+  /**
+   * Returns the status of one projection. The status reflects all changes that completed before
+   * this call.
+   */
   public CompletionStage<ProjectionStatus> status(String name) {
     return forCaller(reader.existing(name).thenCompose(monitor::status));
   }
 
   /**
-   * Pauses all instances, also those that start later. Afterwards no handler changes the view. A
-   * handler without a view may run until its instance notices the pause.
+   * Pauses all instances of a projection, including instances that start later. When the result has
+   * completed, no handler changes the projection's view any more. The handler of a projection
+   * without a view may continue to run until its instance notices the pause.
    */
   public CompletionStage<Done> pause(String name) {
     return setPaused(name, Optional.empty(), true);
   }
 
   /**
-   * Pauses the instance with this key of its {@code ProjectionId}, until it is resumed or rebuilt.
+   * Pauses one instance of a projection, until the instance is resumed or the projection is
+   * rebuilt.
+   *
+   * @param instance the key of the instance's {@code ProjectionId}
    */
   public CompletionStage<Done> pause(String name, String instance) {
     return setPaused(name, Optional.of(instance), true);
   }
 
   /**
-   * Lets all instances continue from their offsets, also those that have used up their restarts.
+   * Resumes all instances of a projection from their stored offsets. This includes instances that
+   * have stopped because they reached their maximum number of restarts.
    */
   public CompletionStage<Done> resume(String name) {
     return setPaused(name, Optional.empty(), false);
   }
 
-  /** Resumes the instance with this key of its {@code ProjectionId}. */
+  /**
+   * Resumes one instance of a projection.
+   *
+   * @param instance the key of the instance's {@code ProjectionId}
+   */
   public CompletionStage<Done> resume(String name, String instance) {
     return setPaused(name, Optional.of(instance), false);
   }
@@ -121,23 +140,26 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Lets the instances process all events again. A paused projection stays paused.
+   * Starts a rebuild, in which the instances of a projection process all events again. A paused
+   * projection stays paused. If a rebuild is already in progress, it starts over.
    *
-   * <p>A view gets new rows beside the old ones, which stay current meanwhile. Its readers switch
-   * when the new rows have caught up, and {@link ProjectionStatus#rebuild} is empty from then on.
-   * If its source is not this store, the old rows stand still, and the readers switch at {@link
-   * #finishRebuild}. A move from tags to slices also ends with that call. A rebuild that is in
-   * progress begins again.
+   * <p>For a projection with a view, the rebuild fills a new set of rows, while readers continue to
+   * use the old rows, which are kept up to date. When the new rows have caught up, readers switch
+   * to them, and {@link ProjectionStatus#rebuild} becomes empty. The new rows contain no data of
+   * entities that were {@linkplain StoredEntities#delete deleted} or erased before the rebuild, and
+   * such deletions do not require {@code force}.
    *
-   * <p>A projection without a view loses its offsets at once, and its handler repeats its effects.
+   * <p>In two cases, readers switch only when you call {@link #finishRebuild}. The first is a view
+   * whose source is not this event store, such as Kafka. Its old rows are also not updated during
+   * the rebuild. The second is a view whose source changes from tags to slices.
    *
-   * <p>The new rows of a view have nothing of the entities that were {@linkplain
-   * StoredEntities#delete deleted} or erased before, and that needs no force.
+   * <p>For a projection without a view, the offsets are discarded immediately, and the handler
+   * repeats all its side effects.
    *
-   * @param force whether to accept that the source may no longer have all events
-   * @return completes when the rebuild has begun. Unless forced, it fails with an {@link
-   *     IllegalStateException} if events of the source were deleted, or if a view has a source
-   *     other than this store
+   * @param force true to rebuild even though the source may no longer have all events
+   * @return a stage that completes when the rebuild has started. Unless {@code force} is true, it
+   *     fails with an {@link IllegalStateException} if events of the source were deleted, or if the
+   *     projection has a view and its source is not this event store
    */
   public CompletionStage<Done> rebuild(String name, boolean force) {
     return forCaller(
@@ -165,10 +187,11 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Ends the rebuild of a view, and deletes its new rows. The readers keep the old ones.
+   * Cancels the rebuild of a view, and deletes the new rows that the rebuild has written. Readers
+   * continue to use the old rows.
    *
-   * @return fails with an {@link IllegalStateException} if no rebuild is in progress, also if the
-   *     readers have switched during this call
+   * @return a stage that fails with an {@link IllegalStateException} if no rebuild is in progress,
+   *     including the case that readers have switched to the new rows during this call
    */
   public CompletionStage<Done> cancelRebuild(String name) {
     return forCaller(
@@ -180,21 +203,26 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Switches the readers of a view to its rebuild now, and deletes the old rows. <b>It does not
-   * check that the rebuild has caught up,</b> so readers may see less than before. Use it if {@link
-   * ProjectionStatus.Rebuild#waitsFor} names an operator, or something that will not come.
+   * Switches the readers of a view to the rows of its rebuild immediately, and deletes the old
+   * rows. <b>This method does not check that the rebuild has caught up,</b> so readers may see less
+   * data than before. Use it if {@link ProjectionStatus.Rebuild#waitsFor} reports that the rebuild
+   * is waiting for an operator, or for something that will never happen.
    *
-   * @return fails with an {@link IllegalStateException} if no rebuild is in progress, or if the
-   *     rebuild reads only some of the tags or entity types of the old rows
+   * @return a stage that fails with an {@link IllegalStateException} if no rebuild is in progress,
+   *     or if the rebuild reads only some of the tags or entity types from which the old rows were
+   *     filled
    */
   public CompletionStage<Done> finishRebuild(String name) {
     return finishRebuild(name, /* force= */ false);
   }
 
   /**
-   * Like {@link #finishRebuild(String)}.
+   * Switches the readers of a view to the rows of its rebuild, as described for {@link
+   * #finishRebuild(String)}.
    *
-   * @param force whether the view gives up the tags and entity types that its rebuild does not read
+   * @param force true to switch even if the rebuild does not read all tags and entity types from
+   *     which the old rows were filled. The view then no longer contains the data of those tags and
+   *     entity types
    */
   public CompletionStage<Done> finishRebuild(String name, boolean force) {
     return forCaller(
@@ -207,7 +235,12 @@ public final class ProjectionAdmin {
                         .thenApply(header -> ended(name, header.buildNumber() == buildNumber))));
   }
 
-  /** A rebuild without any instance passes, because it keeps the former sources. */
+  /**
+   * Checks that the rebuild may be finished, and returns the number of the build (the set of
+   * offsets and rows) that it is filling. Unless {@code force} is true, the rebuild must read all
+   * tags and entity types of the served build, which readers currently use. A rebuild in which no
+   * instance has started yet passes this check, because it keeps the sources of the served build.
+   */
   private static long buildToFinish(ProjectionState served, boolean force) {
     var rebuild = served.rebuilding().orElseThrow(() -> noRebuild(served.name()));
     var read = SourcePositions.sourcesOf(rebuild);
@@ -247,10 +280,11 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Lets a release with a lower {@link io.pekkoraft.projection.View#withVersion version} of the
-   * view overwrite the rows of a higher one, which drops the fields that it does not know. Call it
-   * when no node runs the newer release any more. The protection returns when a higher version
-   * starts again.
+   * Allows a release of the application with a lower {@linkplain
+   * io.pekkoraft.projection.View#withVersion view version} to overwrite rows that a higher version
+   * has written. Each overwritten row loses the fields that the older release does not declare.
+   * Call this method after rolling back a deployment, when no node runs the newer release any more.
+   * Rows are protected again as soon as an instance with a higher version starts.
    */
   public CompletionStage<Done> rollBack(String name) {
     return forCaller(
@@ -264,7 +298,11 @@ public final class ProjectionAdmin {
                 }));
   }
 
-  /** Refuses a rebuild that would lack events, or lets its generation accept the gap. */
+  /**
+   * Rejects a rebuild that would miss events, unless {@code force} is true. If the rebuild is
+   * forced, this method records that the new build (the offsets and rows that the rebuild fills)
+   * accepts the loss of the deleted events.
+   */
   private CompletionStage<Done> checkSource(ProjectionState state, boolean force) {
     var hasOtherSource = RebuildRules.hasForeignSource(state);
     if (!force && hasOtherSource && state.view().isPresent()) {
@@ -291,8 +329,9 @@ public final class ProjectionAdmin {
               if (hasGap) {
                 return gaps.accept();
               }
-              // The store may not know all sources: an instance may have been rejected, may be
-              // starting, or may add an entity type.
+              // Record the operator's consent even though no gap was found, because the store may
+              // not know all sources yet: an instance may have been rejected, may be starting, or
+              // may add an entity type.
               return force ? gaps.consent() : completedStage(Done.done());
             });
   }
@@ -307,10 +346,11 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Removes a projection with its rows and offsets, permanently. Its paused instances end. If the
-   * application starts it again, it begins like a new one.
+   * Permanently removes a projection with its offsets and the rows of its view. Its paused
+   * instances stop. If the application starts the projection again, it starts as a new projection.
    *
-   * @return fails with an {@link IllegalStateException} unless each instance is paused or stopped
+   * @return a stage that fails with an {@link IllegalStateException} unless every instance is
+   *     paused or stopped
    */
   public CompletionStage<Done> drop(String name) {
     return forCaller(
@@ -323,7 +363,8 @@ public final class ProjectionAdmin {
                         .thenAccept(ProjectionAdmin::requireIdle)
                         .thenCompose(done -> clear(state, true)))
             .thenCompose(done -> reader.stored(name).state(Optional.empty()))
-            // A rebuild that has come first has ended the generation in its place.
+            // If a concurrent rebuild replaced the served build first, the Clear request had no
+            // effect, so drop the projection again.
             .thenCompose(
                 after ->
                     after.header().origin() == ProjectionState.Origin.REBUILT
@@ -333,18 +374,28 @@ public final class ProjectionAdmin {
 
   /**
    * Retires an instance that the application no longer starts, for example because its tag is no
-   * longer used. Deletions and rebuilds then no longer wait for the instance, and the status no
-   * longer lists it. If it starts again, it continues from its offset.
+   * longer used. The event store then stops retaining deleted events for the instance, rebuilds no
+   * longer wait for it, and the status no longer lists it. If the instance starts again, it
+   * continues from its offset.
    *
-   * <p>A view keeps the rows that the instance has written, until a rebuild. The view is
-   * {@linkplain ProjectionStatus#isIncomplete incomplete} as soon as the instance's source has an
-   * event that the instance has not processed.
+   * <p>A view keeps the rows that the instance has written, until the view is rebuilt. The view
+   * becomes {@linkplain ProjectionStatus#isIncomplete incomplete} as soon as the instance's source
+   * has an event that the instance has not processed.
    *
-   * @param instance the key of its {@code ProjectionId}
-   * @param force whether to accept that the source already has such events
-   * @return fails with an {@link IllegalStateException} if the instance may run, if a running
-   *     instance reads other slices of its entity type, if the projection has no other source,
-   *     during a rebuild, or if the instance has unprocessed events and the call is not forced
+   * <p>The result fails with an {@link IllegalStateException} in these cases:
+   *
+   * <ul>
+   *   <li>The instance may still be running.
+   *   <li>A running instance reads other slices of the same entity type.
+   *   <li>The projection has no source other than the source of this instance.
+   *   <li>A rebuild is in progress.
+   *   <li>The instance has unprocessed events, and {@code force} is false.
+   * </ul>
+   *
+   * @param instance the key of the instance's {@code ProjectionId}
+   * @param force true to retire the instance even if its source already has events that it has not
+   *     processed
+   * @return a stage that completes when the instance is retired
    */
   public CompletionStage<Done> retire(String name, String instance, boolean force) {
     return forCaller(
@@ -380,14 +431,17 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Skips the event on which an instance fails: its handler throws, its rows can't be stored, or it
-   * can't be deserialized. The instance tries it once more, and skips it only if it fails again. So
-   * no other event is ever skipped, and the call may be repeated.
+   * Skips the event on which an instance keeps failing, whether because the handler throws an
+   * exception, the resulting rows cannot be stored, or the event cannot be deserialized. The
+   * instance tries the event once more, and skips it only if it fails again. No other event is ever
+   * skipped, so it is safe to repeat the call.
    *
-   * @param instance the key of its {@code ProjectionId}
-   * @param offset of the event, from the instance's {@link ProjectionStatus.Failure}
-   * @return completes when the skip is stored. It fails with an {@link IllegalStateException} if
-   *     the instance does not fail on this event, for example because it is paused
+   * @param instance the key of the instance's {@code ProjectionId}
+   * @param offset the offset of the event, as reported in the instance's {@link
+   *     ProjectionStatus.Failure}
+   * @return a stage that completes when the skip is stored. It fails with an {@link
+   *     IllegalStateException} if the instance is not failing on this event, for example because it
+   *     is paused
    */
   public CompletionStage<Done> skip(String name, String instance, String offset) {
     return forCaller(
@@ -401,23 +455,28 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Lets a paused instance continue after an offset. It misses or repeats all events between its
-   * offset and that one. The move is put on the list of {@code ctl skipped}.
+   * Sets the offset of a paused instance, so that the instance continues after that offset when it
+   * is resumed. The instance misses or repeats all events between its old offset and the new
+   * offset. The change is recorded in the list that the command {@code ctl skipped} shows.
    *
-   * @param offset the number of a {@code Sequence} of this store; 0 for the beginning
-   * @param force whether to accept that a view is incomplete until it is rebuilt
-   * @return fails with an {@link IllegalStateException} if the instance is not paused, if its
-   *     source is not this store, or if it fills a view and the call is not forced. It fails with
-   *     an {@link IllegalArgumentException} if the offset is negative, beyond the end of the store,
-   *     or so little ahead that it passes no event
+   * @param instance the key of the instance's {@code ProjectionId}
+   * @param offset the value of a {@code Sequence} offset of this event store, or 0 for the
+   *     beginning
+   * @param force true to accept that the projection's view is incomplete until it is rebuilt. It
+   *     must be true if the projection has a view
+   * @return a stage that fails with an {@link IllegalStateException} if the instance is not paused,
+   *     if its source is not this event store, or if it fills a view and {@code force} is false.
+   *     The stage fails with an {@link IllegalArgumentException} if the offset is negative, is
+   *     beyond the end of the store, or moves the instance forward without passing any event
    */
   public CompletionStage<Done> setOffset(String name, String instance, long offset, boolean force) {
     return forCaller(moveOf(name, instance, force).thenCompose(move -> move.toOffset(offset)));
   }
 
   /**
-   * Like {@link #setOffset(String, String, long, boolean)}, but the instance continues with its
-   * first event at or after a time, which must not be in the future.
+   * Sets the offset of a paused instance like {@link #setOffset(String, String, long, boolean)},
+   * but so that the instance continues with its first event at or after {@code time}. The time must
+   * not be in the future.
    */
   public CompletionStage<Done> setOffset(
       String name, String instance, Instant time, boolean force) {
@@ -442,19 +501,24 @@ public final class ProjectionAdmin {
     }
   }
 
-  /** Like {@link #deleteRow(String, String, List)}, for the unnamed table. */
+  /**
+   * Deletes the row with the given key from the unnamed table of a view. See {@link
+   * #deleteRow(String, String, List)}.
+   */
   public CompletionStage<Boolean> deleteRow(String name, String key) {
     return deleteRow(name, RowKeys.UNNAMED, List.of(key));
   }
 
   /**
-   * Deletes a row, also from a rebuild in progress. It and its index entries leave the disks within
-   * {@code pekko-raft.event-store.erase-within}. No offset changes, so a later event or a rebuild
-   * may create the row again.
+   * Deletes a row from a view, and also from the new rows of a rebuild that is in progress. The row
+   * and its index entries are removed from the disks within {@code
+   * pekko-raft.event-store.erase-within}. The projection's offsets do not change, so a later event
+   * or a rebuild may create the row again.
    *
-   * @param key all its parts. A number or an instant is written as in {@code 42} or {@code
-   *     2027-01-31T12:00:00Z}
-   * @return whether the row existed. Fails with {@link Overloaded} if it keeps changing
+   * @param key all parts of the row's key, as strings. Write a number in the form {@code 42}, and
+   *     an instant in the form {@code 2027-01-31T12:00:00Z}
+   * @return a stage that completes with true if the row existed. It fails with {@link Overloaded}
+   *     if the row keeps changing concurrently
    */
   public CompletionStage<Boolean> deleteRow(String name, String table, List<String> key) {
     return forCaller(reader.tableOf(name, table).thenCompose(it -> it.delete(key)));

@@ -20,9 +20,10 @@ import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * The entry point for the event store, which keeps the data of the replicated journal. It has the
- * operations that an application may automate, from any node. The command line and the admin routes
- * have these and all others. Thread-safe.
+ * The entry point for operating the event store, which holds the data of the replicated journal.
+ * This Pekko extension offers the operations that an application may want to automate, and can be
+ * used on any node. The command-line tool and the HTTP admin routes offer these operations and all
+ * other administrative operations. This class is thread-safe.
  *
  * <pre>{@code
  * var store = RaftStore.get(system);
@@ -32,11 +33,13 @@ import org.apache.pekko.annotation.ApiMayChange;
  * store.storedEntities().erase("customer-17", Duration.ofHours(1));
  * }</pre>
  *
- * <p>With {@code include "pekko-raft-persistence"}, the store starts with the actor system.
- * Otherwise the first method that needs it starts it, and blocks while the data directory opens;
- * only {@link #backups} never does. A method that starts the store throws an {@link
- * IllegalArgumentException} if a setting is invalid, and an {@link IllegalStateException} if the
- * data directory is damaged or has another format, or if the cluster runs without the journal.
+ * <p>If the configuration has {@code include "pekko-raft-persistence"}, the event store starts with
+ * the actor system. Otherwise the first method that needs the store starts it, and blocks while the
+ * node's data directory is opened. {@link #backups} never starts the store.
+ *
+ * <p>A method that starts the store throws an {@link IllegalArgumentException} if a setting is
+ * invalid. It throws an {@link IllegalStateException} if the data directory is corrupt or has an
+ * incompatible format, or if the cluster runs without the replicated journal.
  */
 @ApiMayChange
 public final class RaftStore implements Extension {
@@ -48,50 +51,58 @@ public final class RaftStore implements Extension {
     this.system = system;
   }
 
-  /** Returns this extension for an actor system. Starts nothing. */
+  /** Returns this extension for an actor system. This method does not start the event store. */
   public static RaftStore get(ActorSystem<?> system) {
     return ID.apply(requireNonNull(system, "system must not be null"));
   }
 
   /**
-   * Completes when reads and writes work: the leader of each group has answered this node. If
-   * groups lack a quorum, it completes when no further group has answered for 10 s, so that the
-   * application can serve the others. Persistent actors may start earlier.
+   * Returns a stage that completes when the event store is ready for reads and writes, which means
+   * that the leader of each of its Raft groups has answered this node. If some groups have no
+   * quorum, the stage completes when no further group has answered for 10 seconds, so that the
+   * application can serve the entities of the other groups. Persistent actors may be started before
+   * the store is ready.
    *
-   * @return fails with an {@link IllegalStateException} if this node must not use the store.
-   *     Callbacks may block
+   * @return a stage whose callbacks may block. It fails with an {@link IllegalStateException} if
+   *     this node must not use the store
    */
   public CompletionStage<Done> ready() {
     var node = Node.get(system);
-    node.store(); // Throws without the journal.
+    node.store(); // This throws if the cluster runs without the journal.
     return node.ready();
   }
 
-  /** Shows and controls the projections and views that the store keeps. */
+  /** Returns the API that shows and controls the projections and views in the event store. */
   public ProjectionAdmin projections() {
     return new ProjectionAdmin(system);
   }
 
-  /** Makes backups, and shows the state of the continuous archive. */
+  /**
+   * Returns the API that creates backups and shows the status of the archive (the continuous
+   * backup).
+   */
   public Backups backups() {
     return Backups.of(system);
   }
 
   /**
-   * Removes all deleted payloads from the files of all nodes now, instead of within {@code
-   * pekko-raft.event-store.erase-within}. Earlier backups and the archive keep them.
+   * Physically removes all deleted payloads from the files of all nodes now. Without this call, the
+   * payloads are removed within {@code pekko-raft.event-store.erase-within}. Earlier backups and
+   * the archive (the continuous backup) still contain the payloads.
    *
-   * <p>It first waits for each projection that has yet to process deleted events, for at most half
-   * of that time, and the nodes log which ones those are. {@link StoredEntities#erase} waits only
-   * for the events of one entity.
+   * <p>The erasure first waits for each projection that has not yet processed deleted events, for
+   * at most half of {@code erase-within}. The nodes log which projections they are waiting for. In
+   * contrast, {@link StoredEntities#erase} waits only for the events of one entity.
    *
-   * <p>If a view has skipped or missed a deleted event, the call waits without a limit for a
-   * rebuild of that view, and the nodes log why. So give the result a timeout.
+   * <p>If a view has skipped or missed a deleted event, the erasure waits without a time limit
+   * until that view is rebuilt, and the nodes log the reason. You should therefore apply a timeout
+   * to the result.
    *
-   * @return completes when all nodes have erased what was deleted before this call, which may take
-   *     as long as rewriting their data. Fails with an {@link IllegalStateException} that names the
-   *     nodes that are down or can't erase; the others have erased then. Cancelling it ends the
-   *     wait, but not the erasure
+   * @return a future that completes when all nodes have erased the data that was deleted before
+   *     this call, which may take as long as rewriting all their data. If some nodes are down or
+   *     cannot erase, the future fails with an {@link IllegalStateException} that names these
+   *     nodes, and the other nodes have completed the erasure. Canceling the future stops the wait,
+   *     but not the erasure
    */
   public CompletableFuture<Done> erase() {
     return Node.get(system)
@@ -104,26 +115,28 @@ public final class RaftStore implements Extension {
   }
 
   /**
-   * Lists, deletes and erases stored entities by their persistence ids. The result covers the
-   * default namespace; {@link StoredEntities#inNamespace} selects another.
+   * Returns the API that lists, deletes and erases stored entities by persistence id. It operates
+   * on the default namespace. Use {@link StoredEntities#inNamespace} to select another namespace.
    */
   public StoredEntities storedEntities() {
     return new StoredEntities(system, Namespace.DEFAULT);
   }
 
   /**
-   * The event groups, in the order of their slices, for monitoring and administration. Do not send
-   * commands to them, and do not change their members.
+   * Returns the event groups, for monitoring and administration. An event group is a Raft group
+   * that stores the entities of a range of slices, and the list is ordered by slice. Do not send
+   * commands to these groups, and do not change their members.
    */
   public List<RaftGroup> groups() {
     return Node.get(system).store().groups();
   }
 
   /**
-   * The name of an event group, as it appears in logs, metrics and {@code ctl}: {@code events-0}
-   * for the first.
+   * Returns the name of an event group (one of the Raft groups of the event store), as it appears
+   * in logs, metrics and the output of the {@code ctl} commands. The first group is named {@code
+   * events-0}.
    *
-   * @param number from 0 to {@code pekko-raft.event-store.groups} - 1
+   * @param number the number of the group, from 0 to {@code pekko-raft.event-store.groups} - 1
    */
   public static String groupName(int number) {
     return Placement.groupName(number);

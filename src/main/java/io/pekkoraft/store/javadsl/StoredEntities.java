@@ -19,9 +19,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Lists, deletes and erases the stored entities of one namespace, from any node. An entity is all
- * that is stored under one persistence id, of any form: events, snapshots and a durable state. No
- * handler runs, so the entity need not be started, and its classes need not exist.
+ * Lists, deletes and erases the entities in one namespace of the event store, from any node. A
+ * namespace separates the persistence ids of one tenant from those of other tenants.
+ *
+ * <p>An entity is everything that is stored under one persistence id: events, snapshots and a
+ * durable state. The persistence id may have any format. These operations run none of the entity's
+ * handlers, so the entity does not have to be started, and its classes do not have to be on the
+ * class path.
  *
  * <pre>{@code
  * var stored = RaftStore.get(system).storedEntities();
@@ -29,12 +33,13 @@ import org.apache.pekko.annotation.ApiMayChange;
  * stored.erase("Customer|c-17", Duration.ofHours(1));
  * }</pre>
  *
- * <p>Thread-safe; callbacks may block. A stage fails with a {@link RaftException} if a group does
- * not answer within {@code pekko-raft.client.timeout}. Each operation may then be repeated.
+ * <p>This class is thread-safe, and callbacks on the returned stages may block. A stage fails with
+ * a {@link RaftException} if a Raft group of the event store does not answer within {@code
+ * pekko-raft.client.timeout}. Every operation may be retried after such a failure.
  */
 @ApiMayChange
 public final class StoredEntities {
-  /** The maximum {@code limit} of a page. */
+  /** The maximum number of persistence ids that one call of {@link #ids} may request. */
   public static final int MAX_PAGE_SIZE = EntityReader.MAX_PAGE_SIZE;
 
   private final ActorSystem<?> system;
@@ -54,58 +59,70 @@ public final class StoredEntities {
   }
 
   /**
-   * The same operations on another namespace.
+   * Returns an instance that operates on the entities of another namespace.
    *
-   * @param name the setting {@code namespace} of a plugin's section; empty for the default
-   *     namespace
-   * @throws IllegalArgumentException if no namespace can have this name
+   * @param name the value of the setting {@code namespace} in a persistence plugin's configuration,
+   *     or an empty string for the default namespace
+   * @throws IllegalArgumentException if {@code name} is not a valid namespace name
    */
   public StoredEntities inNamespace(String name) {
     return new StoredEntities(system, Namespace.named(name));
   }
 
   /**
-   * A page of the persistence ids that have stored something and are not deleted. The order is
-   * stable, but not alphabetical. The pages hold each entity that exists throughout exactly once.
+   * Returns one page of the persistence ids that have stored data and have not been deleted. The
+   * order of the ids is stable, but not alphabetical. An entity that exists during the whole
+   * listing appears on exactly one page, and only once.
    *
-   * @param prefix with which the ids begin, such as {@code "Customer|"} for an entity type; empty
-   *     for all ids
-   * @param after the last id of the previous page; empty for the first page
-   * @param limit from 1 to {@link #MAX_PAGE_SIZE}. A page with fewer ids is the last
-   * @throws IllegalArgumentException if {@code limit} is out of range, or {@code after} lacks the
-   *     prefix
+   * @param prefix the prefix with which the ids must start, such as {@code "Customer|"} for an
+   *     entity type, or an empty string for all ids
+   * @param after the last id of the previous page, or empty for the first page
+   * @param limit the maximum number of ids, from 1 to {@link #MAX_PAGE_SIZE}. A page with fewer ids
+   *     is the last page
+   * @throws IllegalArgumentException if {@code limit} is out of range, or {@code after} does not
+   *     start with the prefix
    */
   public CompletionStage<List<String>> ids(String prefix, Optional<String> after, int limit) {
     return reader.ids(prefix, after, limit);
   }
 
   /**
-   * Deletes the events, snapshots and durable state of an entity, permanently. A running persistent
-   * actor keeps its state until its next write, which fails. The payloads leave the disks within
-   * {@code pekko-raft.event-store.erase-within}; the id and its highest sequence number stay, and
-   * so do the {@linkplain ProjectionAdmin#deleteRow(String, String) rows of views}. Projections
-   * still get the events that they have not processed, for at most half of that time. A projection
-   * that starts later, and the rebuild of a view, ignore the entity.
+   * Permanently deletes the events, snapshots and durable state of an entity. If the entity's
+   * persistent actor is running, it keeps its in-memory state until its next write, which fails.
    *
-   * @return whether the entity existed. Fails with {@link Overloaded} if it keeps changing
+   * <p>The payloads are removed from the disks within {@code pekko-raft.event-store.erase-within}.
+   * The persistence id and its highest sequence number remain stored, and so do the {@linkplain
+   * ProjectionAdmin#deleteRow(String, String) rows of views} that were derived from the entity.
+   *
+   * <p>Existing projections still receive the deleted events that they have not processed yet, for
+   * at most half of {@code erase-within}. A projection that starts later, or a later rebuild of a
+   * view, ignores the entity.
+   *
+   * @return a stage that completes with true if the entity existed. It fails with {@link
+   *     Overloaded} if the entity keeps being written concurrently
    */
   public CompletionStage<Boolean> delete(String persistenceId) {
     return forCaller(changes.deleteEntity(persistenceId, /* keepsState= */ false));
   }
 
   /**
-   * Erases an entity, as the GDPR may require. It {@linkplain #delete deletes} the entity, waits
-   * until each projection has processed all its events, and then removes the deleted data from the
-   * files of all nodes. So if the entity's last event makes the handlers delete its rows, these are
-   * erased too. Earlier backups and the archive keep the data. The call may be repeated.
+   * Erases an entity from the disks of all nodes, as the GDPR may require. This method {@linkplain
+   * #delete deletes} the entity, waits until each projection has processed all the entity's events,
+   * and then removes the deleted data from the files of all nodes. If the entity's last event makes
+   * the projection handlers delete the entity's rows from their views, those rows are therefore
+   * erased too. Earlier backups and the archive (the continuous backup) still contain the data. It
+   * is safe to repeat the call.
    *
-   * <p>The call does not succeed while a view may still have the entity's rows, for example because
-   * it has skipped or missed one of its events. It then waits for a rebuild of that view.
+   * <p>The call does not succeed while a view may still contain rows of the entity, for example
+   * because the view has skipped or missed one of the entity's events. In that case the call waits
+   * until the view is rebuilt.
    *
-   * @param timeout for the wait and the erasure, which may take as long as rewriting the store
-   * @return whether the entity existed. Fails with a {@link java.util.concurrent.TimeoutException}
-   *     that names the projections or nodes for which it still waits; the nodes then go on by
-   *     themselves. Fails with an {@link IllegalStateException} that names the nodes that are down
+   * @param timeout the maximum time for waiting and erasing together. The erasure may take as long
+   *     as rewriting the whole store
+   * @return a stage that completes with true if the entity existed. If the timeout expires, the
+   *     stage fails with a {@link java.util.concurrent.TimeoutException} that names the projections
+   *     or nodes that have not finished, and the nodes continue the erasure in the background. If
+   *     nodes are down, the stage fails with an {@link IllegalStateException} that names them
    */
   public CompletionStage<Boolean> erase(String persistenceId, Duration timeout) {
     Objects.requireNonNull(timeout, "timeout must not be null");

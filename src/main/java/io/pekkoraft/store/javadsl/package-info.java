@@ -1,6 +1,7 @@
 /**
- * For the operator of the event store, which keeps the data of the replicated journal: {@code
- * RaftStore} and its parts for backups, projections and the deletion of entities.
+ * The API for operating the event store, which holds the data of the replicated journal. {@code
+ * RaftStore} is the entry point. It provides the classes that manage backups, control projections,
+ * and delete entities.
  */
 @ApiMayChange
 @NullMarked
