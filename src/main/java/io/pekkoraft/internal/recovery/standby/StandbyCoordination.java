@@ -14,9 +14,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
@@ -251,8 +254,13 @@ public record StandbyCoordination(ObjectStore store) {
    * @throws IllegalStateException if all numbers are taken by other nodes
    */
   int announce(Node node, Plan plan) {
+    var announced = nodesByNumber(plan);
     for (var number = 1; number <= plan.nodes(); number++) {
-      if (createOrRead("node-" + number, node, Node.class).name().equals(node.name())) {
+      var holder =
+          announced.containsKey(number)
+              ? announced.get(number)
+              : createOrRead("node-" + number, node, Node.class);
+      if (holder.name().equals(node.name())) {
         return number;
       }
     }
@@ -265,12 +273,34 @@ public record StandbyCoordination(ObjectStore store) {
 
   /** Returns the nodes that have registered with {@link #announce}, sorted by name. */
   List<NewCluster.Directory> nodes(Plan plan) {
-    return IntStream.rangeClosed(1, plan.nodes())
-        .mapToObj(number -> read("node-" + number, Node.class))
-        .flatMap(Optional::stream)
+    return nodesByNumber(plan).values().stream()
+        .distinct()
         .sorted(Comparator.comparing(Node::name))
         .map(Node::asDirectory)
         .toList();
+  }
+
+  /**
+   * Returns the node that holds each number.
+   *
+   * <p>On a server without conditional writes, an announcement that has timed out can arrive late
+   * and overwrite the announcement of another node. Its sender has meanwhile taken another number,
+   * and so appears twice. The reports then show which node really uses each of the two numbers.
+   */
+  private Map<Integer, Node> nodesByNumber(Plan plan) {
+    var nodes = new TreeMap<Integer, Node>();
+    for (var number : IntStream.rangeClosed(1, plan.nodes()).toArray()) {
+      read("node-" + number, Node.class).ifPresent(node -> nodes.put(number, node));
+    }
+    var announced = List.copyOf(nodes.values());
+    nodes.replaceAll(
+        (number, node) ->
+            Collections.frequency(announced, node) == 1
+                ? node
+                : read("report-" + number, StandbyReport.class)
+                    .map(StandbyReport::node)
+                    .orElse(node));
+    return nodes;
   }
 
   void report(int number, StandbyReport report) {
