@@ -264,6 +264,9 @@ final class PekkoClusterModel implements PekkoCluster, ClusterMembers {
         // A node that a recovery has given up holds its lease from another placement group.
         if (member.host.isGivenUp() == host.isGivenUp()) {
           member.requireStopped(host + " takes over");
+        } else if (host.isGivenUp() && member.process.isAlive() && !reaches(member)) {
+          // The survivors do not receive the gossip of a node that is cut off from them.
+          continue;
         }
         member.status = Status.DOWN;
       }
