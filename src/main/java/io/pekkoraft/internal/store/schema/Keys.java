@@ -288,13 +288,18 @@ public final class Keys {
   }
 
   /**
-   * Returns an exclusive upper bound for the keys in which {@code prefix} is followed by text or by
-   * a slice. The bound is the prefix followed by the byte 0xff, with which neither UTF-8 text nor a
-   * slice can start.
+   * Returns the exclusive upper bound of all keys that start with {@code prefix}, which is the
+   * smallest key above them.
+   *
+   * @param prefix must start with the letter of a kind of key
    */
   public static byte[] endOf(byte[] prefix) {
-    var end = after(prefix);
-    end[prefix.length] = (byte) 0xff;
+    var length = prefix.length;
+    while (prefix[length - 1] == (byte) 0xff) {
+      length--;
+    }
+    var end = Arrays.copyOf(prefix, length);
+    end[length - 1]++;
     return end;
   }
 

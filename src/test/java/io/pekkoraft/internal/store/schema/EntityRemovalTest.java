@@ -268,6 +268,23 @@ class EntityRemovalTest {
     assertThat(exportedMarks()).isEqualTo(held);
   }
 
+  @Test
+  @DisplayName("an export has the marks of a removal, also if the hash of a topic begins with 0xff")
+  void exportOfHighestHashes() {
+    var id =
+        IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> "Type" + i + "WithLongName")
+                .filter(type -> new FeedTopic(Kind.EVENTS_BY_TYPE, type).hash() >>> 24 == 0xff)
+                .findFirst()
+                .orElseThrow()
+            + "|1";
+    group.execute(append(id, 1, 4));
+
+    group.execute(new DeleteEntity(id, 4));
+
+    assertThat(exportedMarks()).filteredOn(it -> it.removedAt() > 0).hasSize(4);
+  }
+
   private List<DeletionMark> exportedMarks() {
     var marks = new ArrayList<DeletionMark>();
     new GroupContent(group).deletionMarks(marks::add);
