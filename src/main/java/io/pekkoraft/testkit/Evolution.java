@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -357,7 +358,10 @@ public final class Evolution<State> {
       return List.of();
     }
     try (var all = Files.list(directory)) {
-      return all.sorted().toList();
+      // A number with more digits is higher, so "1000-" must follow "999-".
+      Comparator<Path> byDigits =
+          Comparator.comparingInt(file -> file.getFileName().toString().indexOf('-'));
+      return all.sorted(byDigits.thenComparing(Comparator.naturalOrder())).toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

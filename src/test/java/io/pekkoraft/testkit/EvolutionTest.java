@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.IntUnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -202,6 +203,15 @@ class EvolutionTest {
     assertThatThrownBy(() -> Evolution.of(new Sum(2)).replay(recorded))
         .hasMessageContaining("001-Raise.input leads to another state")
         .hasMessageContaining("2 instead of 1");
+  }
+
+  @Test
+  @DisplayName("more than 999 samples are replayed in the order in which they were recorded")
+  void manySamples() {
+    var sum = Evolution.of(new Sum(1));
+    sum.record(recorded, LongStream.range(0, 1001).mapToObj(Raise::new).toArray(Raise[]::new));
+
+    sum.replay(recorded);
   }
 
   @Test
