@@ -24,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
@@ -35,7 +34,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
@@ -322,17 +320,6 @@ public final class BackupDirectory {
 
   long sizeOf(String file) {
     return sizes.get(folder + file);
-  }
-
-  /**
-   * Returns a lower bound for the time of any deletion whose data may still be physically present
-   * in the files of the backup's event groups. Returns the time of the backup if no earlier
-   * deletion was awaiting erasure.
-   */
-  public Instant oldestDeletion() {
-    return manifest.checkpoints().stream()
-        .flatMap(group -> group.erasureMark().stream())
-        .reduce(Instant.parse(manifest.time()), BinaryOperator.minBy(Instant::compareTo));
   }
 
   public byte[] readAll(String file) {

@@ -105,11 +105,12 @@ public final class Quarantine {
    * must be closed.
    */
   void add(ReplicaDirectory directory, long databaseNumber, StorageEngine.Damaged damage) {
+    var quarantined = directory.quarantine(databaseNumber);
     LOG.error(
         "{} This node gets a new copy from another replica, and keeps the files in [{}]. Check its"
             + " disk and memory.",
         damage.getMessage(),
-        directory.quarantine(databaseNumber));
+        quarantined);
   }
 
   /**
