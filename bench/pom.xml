@@ -7,7 +7,7 @@
 
   <groupId>io.pekkoraft.bench</groupId>
   <artifactId>bench</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Pekko Raft benchmarks</name>
 
@@ -29,7 +29,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
-    <pekko-raft.version>0.3.0</pekko-raft.version>
+    <pekko-raft.version>0.4.0</pekko-raft.version>
     <pekko.version>1.7.0</pekko.version>
     <pekko-projection.version>1.0.0</pekko-projection.version>
     <pcollections.version>4.0.2</pcollections.version>

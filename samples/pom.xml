@@ -9,7 +9,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <pekko.version>1.2.1</pekko.version>
-    <pekko-raft.version>0.3.0</pekko-raft.version>
+    <pekko-raft.version>0.4.0</pekko-raft.version>
   </properties>
 
   <dependencyManagement>

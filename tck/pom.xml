@@ -7,7 +7,7 @@
 
   <groupId>io.pekkoraft</groupId>
   <artifactId>tck</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
