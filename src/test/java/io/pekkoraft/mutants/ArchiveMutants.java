@@ -162,7 +162,7 @@ final class ArchiveMutants {
             "expiry does not wait for the retention",
             STAYS,
             Scenario.ARCHIVE_EXPIRY,
-            in("Expiry", ">= settings.retention().toMillis()", ">= 0")),
+            in("ArchiveExpiry", ">= settings.retention().toMillis()", ">= 0")),
         mutant(
             "a listing proves that a segment is missing",
             STAYS,
@@ -206,6 +206,6 @@ final class ArchiveMutants {
             "a base that has failed its drill replaces the older ones",
             DRILL,
             Scenario.DRILL,
-            in("Expiry", "it.drill() != BaseBackup.DrillResult.FAILED", "true")));
+            in("ArchiveExpiry", "it.drill() != BaseBackup.DrillResult.FAILED", "true")));
   }
 }

@@ -70,7 +70,7 @@ final class ReplicaMutants {
             "an erasure does not wait for the retained batches",
             ERASURE,
             Scenario.NODE_STORE,
-            edit(PACKAGE + "RetainedBatches.java", "return !stamps.isEmpty();", "return false;")),
+            edit(PACKAGE + "RetainedBatches.java", "return !writeMarkers.isEmpty();", "return false;")),
         mutant(
             "a checkpoint retains no batches after a restart",
             RETAINED,

@@ -177,6 +177,6 @@ final class StandbyMutants {
             "a copy of a standby's directory founds its peers again",
             VOTES,
             Scenario.PROMOTION,
-            in("Coordination", "String.class).equals(token)", "String.class) != null")));
+            in("StandbyCoordination", "String.class).equals(token)", "String.class) != null")));
   }
 }
