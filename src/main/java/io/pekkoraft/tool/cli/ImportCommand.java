@@ -2,8 +2,8 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.pekkoraft.internal.core.common.files.DataDirectory;
@@ -33,23 +33,29 @@ import picocli.CommandLine.Option;
 abstract class ImportCommand extends MigrateCommand.Copy {
   @Option(
       names = "--skip-outdated-snapshots",
-      description = "Leaves out a snapshot that is too large, if its entity has a newer one.")
+      description =
+          "Leaves out a snapshot that is too large to copy, if its entity has a newer snapshot.")
   private boolean skipsOutdatedSnapshots;
 
   @Option(
       names = "--accept-unordered-offsets",
-      description = "Copies an event even if its offset is lower than that of its predecessor.")
+      description =
+          "Copies an event even if its offset is lower than that of the entity's previous event.")
   private boolean acceptsUnorderedOffsets;
 
   @Option(
       names = "--rename-akka-classes",
-      description = "Replaces a class of Akka in a manifest by that of Pekko.")
+      description =
+          "Replaces the name of an Akka class in a serializer manifest with the name of the"
+              + " corresponding Pekko class.")
   private boolean renamesAkkaClasses;
 
   @Option(
       names = "--report",
       paramLabel = "FILE",
-      description = "Writes all obstacles and differences to this new file, one in each line.")
+      description =
+          "Writes all problems and differences that the command finds to this new file, one on each"
+              + " line.")
   private Path reportFile;
 
   /**
@@ -81,13 +87,13 @@ abstract class ImportCommand extends MigrateCommand.Copy {
   }
 
   final String run(MigrationSource source, RaftStorage journal, boolean isFinal) {
+    // A later pass may check only new rows, so it must keep the findings of the earlier passes.
     try (var report =
         new PrintWriter(
             reportFile == null
                 ? Writer.nullWriter()
                 : Channels.newWriter(
-                    DataDirectory.openPrivate(reportFile, CREATE, TRUNCATE_EXISTING, WRITE),
-                    UTF_8))) {
+                    DataDirectory.openPrivate(reportFile, CREATE, APPEND, WRITE), UTF_8))) {
       var findings = new SourceFindings(report::println);
       var rules =
           new RowRules(
@@ -126,8 +132,8 @@ abstract class ImportCommand extends MigrateCommand.Copy {
     @Option(
         names = "--live",
         description =
-            "Copies while the old application runs. A last run without this option copies the"
-                + " rest.")
+            "Copies while the old application is still running. To finish, stop the application,"
+                + " and run the command again without this option.")
     private boolean isLive;
 
     @Option(
