@@ -275,8 +275,9 @@ public sealed interface RaftEvent {
           + senderGroup
           + " instead of "
           + ownGroup
-          + "). Check the node addresses on all nodes. If they are correct, the group was founded"
-          + " twice: see \"Two groups have the same name\" in docs/raft/troubleshooting.md";
+          + "). Check the node addresses on all nodes. If they are correct, the group was"
+          + " bootstrapped twice: see \"Two groups have the same name\" in"
+          + " docs/raft/troubleshooting.md";
     }
 
     @Override

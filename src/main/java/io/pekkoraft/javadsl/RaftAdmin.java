@@ -403,8 +403,8 @@ public final class RaftAdmin {
       throw new IllegalStateException(
           "The placement chooses and runs the peers of the machine group "
               + name()
-              + ". Start a node to add a place for replicas, or use `pekko-raft ctl drain` to move"
-              + " them away.");
+              + ". Start another node to make room for replicas, or use `pekko-raft ctl drain` to"
+              + " move them away.");
     }
   }
 

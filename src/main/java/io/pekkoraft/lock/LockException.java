@@ -50,7 +50,8 @@ public final class LockException extends RuntimeException {
           case QUEUE_FULL -> "has " + LockMachine.MAX_WAITERS + " waiters. Try again later.";
           case NOT_RENEWED ->
               "is lost, because no renewal was confirmed in time. This process was paused or cut"
-                  + " off, or the group had no quorum. A longer time to live outlasts more.";
+                  + " off, or the group had no quorum. With a longer time to live, a lock survives"
+                  + " longer interruptions.";
           case REVOKED ->
               "is lost, because its group no longer knows this client. The group was restored from"
                   + " a backup or created again, or a clock has drifted by more than"

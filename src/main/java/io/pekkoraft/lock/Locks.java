@@ -277,7 +277,8 @@ public final class Locks {
       throw new IllegalArgumentException(
           "The timeout must be more than 0 and at most 30 days, but was "
               + timeout
-              + ". Use tryAcquire not to wait, and acquire(name) to wait without a limit.");
+              + ". Use tryAcquire to return without waiting, and acquire(name) to wait without a"
+              + " limit.");
     }
     return claim(name, true, Optional.of(timeout), Optional::orElseThrow);
   }

@@ -49,9 +49,9 @@ record TimeToLive(Duration duration, double maxClockDrift) {
       throw new IllegalArgumentException(
           String.format(
               Locale.ROOT,
-              "The time to live of a lock must be from %d s to %d s, but was %s. With less, an"
-                  + " election could end the lock. More is not needed, because a lock is renewed"
-                  + " for as long as it is held.",
+              "The time to live of a lock must be from %d s to %d s, but was %s. With a shorter"
+                  + " time, the lock could expire during an election. A longer time is not needed,"
+                  + " because a lock is renewed for as long as it is held.",
               MIN.toSeconds(),
               MAX.toSeconds(),
               duration));

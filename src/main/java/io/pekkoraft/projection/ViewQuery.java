@@ -81,7 +81,8 @@ public final class ViewQuery<R, V> {
   public ViewQuery<R, Object> within(@Nullable Object... firstParts) {
     if (!parts.conditions().isEmpty()) {
       throw new IllegalStateException(
-          "Call within before the conditions, which concern the part after those that it fixes.");
+          "Call within() before you add conditions, because the conditions apply to the first key"
+              + " part that within() has not fixed.");
     }
     var fixed = new ArrayList<>(parts.fixed());
     for (var value : firstParts) {

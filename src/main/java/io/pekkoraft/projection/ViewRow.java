@@ -23,6 +23,7 @@ public record ViewRow<R>(ViewKey compoundKey, R value) {
     if (compoundKey.parts().size() == 1 && compoundKey.parts().get(0) instanceof String text) {
       return text;
     }
-    throw new IllegalStateException("The key of this row is no text. Use compoundKey() instead.");
+    throw new IllegalStateException(
+        "The key of this row is not a string. Use compoundKey() instead.");
   }
 }

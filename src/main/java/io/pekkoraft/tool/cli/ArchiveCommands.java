@@ -99,11 +99,14 @@ final class ArchiveCommands {
 
   @Command(
       name = "archive",
-      description = "Lists the times that the cluster's archive can restore.")
+      description =
+          "Lists the points in time to which the cluster's archive (its continuous backup) can"
+              + " restore the data.")
   static final class Ranges extends CtlCommand.Subcommand {
     @Option(
         names = "--verify",
-        description = "Reads and checks the whole archive, from this machine.")
+        description =
+            "Also reads the whole archive from this machine, and checks it for corruption.")
     private boolean verifies;
 
     @Mixin private ClusterArchive archive;
@@ -125,8 +128,10 @@ final class ArchiveCommands {
   @Command(
       name = "request-base",
       description = {
-        "Asks the archive for a new base backup, which it takes in the background.",
-        "A base shortens later restores, and lets the data that was erased before it expire sooner."
+        "Requests a new base backup (a full backup in the archive), which the cluster takes in the"
+            + " background.",
+        "A base backup speeds up later restores. It also lets data that was erased before it expire"
+            + " from the archive sooner."
       })
   static final class RequestBase extends CtlCommand.Subcommand {
     @Override
@@ -145,8 +150,9 @@ final class ArchiveCommands {
   @Command(
       name = "claim-archive",
       description = {
-        "Lets this cluster write its archive, although the location was emptied or has gone back,"
-            + " the disks have moved, or a copy of them has written there.",
+        "Makes this cluster the owner of its archive, so that archiving continues. This is needed"
+            + " if the archive was emptied or reset to an older state, if the cluster's disks were"
+            + " moved, or if a copy of the cluster has written to the archive.",
         "Run it only on the original cluster, after all copies have stopped."
       })
   static final class Claim extends CtlCommand.Subcommand {
@@ -163,10 +169,10 @@ final class ArchiveCommands {
   @Command(
       name = "close",
       description = {
-        "Closes the cluster for writes, and archives the last ones, so that its standby can be"
-            + " promoted without a loss.",
-        "The cluster stays closed across restarts, until `ctl open`. It serves reads, except those"
-            + " of entities whose shards use RaftLease."
+        "Closes the cluster for writes and archives its last writes, so that its standby can be"
+            + " promoted without data loss.",
+        "The cluster stays closed across restarts, until `ctl open`. A closed cluster still serves"
+            + " reads, except for entities whose shards use RaftLease."
       })
   static final class Close extends CtlCommand.Subcommand {
     @Override
@@ -196,7 +202,8 @@ final class ArchiveCommands {
     @Option(
         names = "--force",
         description =
-            "Also after a promotion. Stop the promoted cluster first; its writes are lost.")
+            "Opens the cluster even if its standby has been promoted. Stop the promoted cluster"
+                + " first. The writes that it has accepted are lost.")
     private boolean forces;
 
     @Override
@@ -215,7 +222,7 @@ final class ArchiveCommands {
   @Command(
       name = "undelete-entity",
       description = {
-        "Puts a deleted entity back from the archive, as it was at a time.",
+        "Restores a deleted entity from the archive, as it was at the given time.",
         "Projections receive its events again, with new offsets and higher sequence numbers."
       })
   static final class Undelete extends EntityCommands.OfEntity {
@@ -230,13 +237,14 @@ final class ArchiveCommands {
     @Option(
         names = "--force",
         description =
-            "Also brings back payloads that were replaced since, and accepts that projections get"
-                + " only the events that retention had left.")
+            "Restores the entity even if that brings back payloads that have since been replaced,"
+                + " or if projections receive only some of its events because the earlier events"
+                + " were already deleted.")
     private boolean forces;
 
     @Option(
         names = "--even-if-erased",
-        description = "Puts the entity back although `ctl erase` may have erased it.")
+        description = "Restores the entity even if it may have been erased with `ctl erase`.")
     private boolean mayUndoErasure;
 
     @Mixin private ClusterArchive archive;

@@ -107,8 +107,9 @@ final class BackupCommand {
       name = "backup",
       description = {
         "Writes a backup to a directory on this machine, while the cluster keeps running.",
-        "It has the event store of the whole cluster at one instant, all machine groups, and the"
-            + " plain groups of the node that answers."
+        "The backup contains the event store of the whole cluster at one instant, and all machine"
+            + " groups (started with ClusterRaft). It also contains the plain groups (spawned with"
+            + " RaftGroup) of the node that answers."
       })
   static final class Create extends CtlCommand.Subcommand {
     /**
@@ -153,7 +154,9 @@ final class BackupCommand {
     }
   }
 
-  @Command(name = "list", description = "Lists the times that an archive or backup can restore.")
+  @Command(
+      name = "list",
+      description = "Lists the points in time that can be restored from an archive or a backup.")
   static final class Ranges extends Subcommand {
     @Override
     public void run() {
@@ -172,8 +175,9 @@ final class BackupCommand {
     @Option(
         names = "--restore",
         description =
-            "Runs the restore drill: restores the newest state of each event group into a scratch"
-                + " directory, and reads all of it. An archive keeps the result, for `ctl status`.")
+            "Runs a restore drill, which is a trial restore: it restores the newest state of each"
+                + " event group into a temporary directory, and reads all of the data. For an"
+                + " archive, the result is stored there, and `ctl status` shows it.")
     private boolean restores;
 
     @Mixin private ScratchDirectory scratch;
@@ -213,8 +217,10 @@ final class BackupCommand {
   @Command(
       name = "restore",
       description = {
-        "Founds a new cluster from a backup, by writing one data directory for each node.",
-        "A damaged backup, or a directory with data, is refused, and nothing is changed.",
+        "Creates a new cluster from a backup or an archive, by writing one data directory for each"
+            + " node.",
+        "If the backup is damaged or a directory already contains data, the command fails and"
+            + " changes nothing.",
         "If the restore is interrupted, repeat the same command."
       })
   static final class Restore extends Subcommand {
@@ -231,50 +237,59 @@ final class BackupCommand {
         paramLabel = "TIME",
         converter = ArchiveCommands.Time.class,
         description =
-            "For an archive: the instant, such as 2027-01-31T14:05:00Z. Default: the newest.")
+            "The point in time to restore from an archive, such as 2027-01-31T14:05:00Z. Default:"
+                + " the latest restorable time.")
     private Instant time;
 
     @Option(
         names = "--offset",
         paramLabel = "OFFSET",
-        description = "For an archive, instead of a time: the offset of the last event.")
+        description =
+            "The offset of the last event to restore from an archive. Use it instead of --time.")
     private Long offset;
 
     @Option(
         names = "--replicas",
         paramLabel = "N",
         description =
-            "Replicas of each event group. Default: as before (3 after one JVM), at most one per"
-                + " node.")
+            "The number of replicas of each event group. Default: the number in the backed-up"
+                + " cluster, or 3 if the backup is of a single JVM, but at most one for each node.")
     private Optional<Integer> replicas = Optional.empty();
 
     @Option(
         names = "--groups",
         paramLabel = "N",
         description =
-            "The number of event groups. Default: as before, which is faster. For the backup of a"
-                + " cluster without the journal, this option adds an empty journal.")
+            "The number of event groups, the Raft groups over which the entities are distributed."
+                + " Default: the number in the backup, which restores faster than any other. For"
+                + " the backup of a cluster without the journal, this option adds an empty"
+                + " journal.")
     private Optional<Integer> groups = Optional.empty();
 
     @Option(
         names = "--zone",
         paramLabel = "ZONE",
         split = ",",
-        description = "The zone of each DIR, so that a group's replicas get different ones.")
+        description =
+            "The failure zone of each DIR, in the same order, so that the replicas of a group are"
+                + " placed in different zones.")
     private List<String> zones = new ArrayList<>();
 
     @Option(
         names = "--cluster",
         negatable = true,
         description =
-            "For one DIR: whether its event store runs on Pekko Cluster. Default: as before.")
+            "If there is only one DIR, whether the restored event store runs on Pekko Cluster."
+                + " Default: the same as when the backup was taken.")
     private Boolean isCluster;
 
     @Option(
         names = "--peers",
         paramLabel = "ID",
         split = ",",
-        description = "The peers of plain groups, one for each DIR. Default: the former voters.")
+        description =
+            "The peer ids for plain groups (groups spawned with RaftGroup), one id for each DIR."
+                + " Default: the ids of the former voters.")
     private List<PeerId> peers = new ArrayList<>();
 
     @Mixin private StandbyCommands.Nodes nodes;
@@ -325,7 +340,7 @@ final class BackupCommand {
             (time == null ? "--offset" : "--time")
                 + " needs an archive, but ["
                 + location
-                + "] is none.");
+                + "] is not an archive.");
       }
     }
 

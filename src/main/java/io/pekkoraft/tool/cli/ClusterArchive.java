@@ -22,8 +22,8 @@ final class ClusterArchive {
       names = "--archive",
       paramLabel = "LOCATION",
       description =
-          "Where this machine finds the cluster's archive. Default: the location that the node"
-              + " uses.")
+          "The location of the cluster's archive, as seen from this machine. Default: the location"
+              + " that the node uses.")
   private Optional<String> location = Optional.empty();
 
   /**

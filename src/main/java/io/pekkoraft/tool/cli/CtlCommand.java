@@ -108,8 +108,8 @@ final class CtlCommand extends HttpCommand {
         names = {"-g", "--group"},
         paramLabel = "GROUP",
         description =
-            "Name of the group, such as events-7. Without it, status, watch, explain and snapshot"
-                + " cover all groups.")
+            "Name of the group, such as events-7. Without this option, the commands status, watch,"
+                + " explain and snapshot apply to all groups.")
     private String group;
 
     final GroupMembers members() {

@@ -14,15 +14,20 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "delete-group",
-    description = "Deletes a machine group that the application no longer uses, with all its data.")
+    description =
+        "Deletes a machine group (a group started with ClusterRaft) that the application no longer"
+            + " uses, with all its data.")
 final class DeleteGroupCommand extends CtlCommand.Subcommand {
-  @Parameters(paramLabel = "GROUP", description = "The name that ClusterRaft.init was given.")
+  @Parameters(
+      paramLabel = "GROUP",
+      description = "The name of the group, as passed to ClusterRaft.init.")
   private String group;
 
   @Option(
       names = "--in-use",
       description =
-          "Also deletes it if nodes have initialized its machine. Their requests then fail.")
+          "Deletes the group even if running nodes have called ClusterRaft.init for it. Their"
+              + " requests to the group then fail.")
   private boolean inUse;
 
   @Mixin private Confirmation confirmation;

@@ -51,7 +51,9 @@ final class DirectoryRecovery {
       names = {"-d", "--data"},
       required = true,
       paramLabel = "DIR",
-      description = "pekko-raft.data-dir of the node. One of the options below says what to do.")
+      description =
+          "The data directory (pekko-raft.data-dir) of the stopped node. Choose the kind of"
+              + " recovery with one of the options below.")
   private Path directory;
 
   @Option(names = "--snapshots", paramLabel = "DIR", description = ReadOnlyDataDir.SNAPSHOTS_HELP)
@@ -67,23 +69,25 @@ final class DirectoryRecovery {
     @Option(
         names = "--actors",
         description =
-            "Changes no peer. Lets the other persistent actors recover from their remaining events,"
-                + " and groups without any events start empty.")
+            "Accepts that the journal has lost writes, without changing any Raft peer. Other"
+                + " persistent actors then recover from their remaining events, and groups that"
+                + " have no events left start empty.")
     private boolean actors;
 
     @Option(
         names = "--new-group",
         description =
-            "If the disks of the other nodes are lost: makes each peer the only peer of a new"
-                + " group. It keeps its data.")
+            "Makes each peer in the directory the only member of a new group that keeps the peer's"
+                + " data. Use this if the disks of the other nodes are lost.")
     private boolean newGroup;
 
     @Option(
         names = "--salvage-to",
         paramLabel = "NEW-DIR",
         description =
-            "Like --new-group, for a damaged last copy: writes its usable part to this new"
-                + " directory. The damaged one is not changed.")
+            "Like --new-group, but for a damaged directory that is the last copy of the data."
+                + " Writes the usable part of the data to this new directory, and does not change"
+                + " the damaged directory.")
     private Path salvageTo;
   }
 
@@ -98,15 +102,15 @@ final class DirectoryRecovery {
         names = "--reuse-indexes",
         required = true,
         description =
-            "Lets the peers that have lost the end of their journal vote again without a repair."
-                + " The indexes of the lost entries are used again, so this is not for groups with"
-                + " locks, fencing tokens or subscribers.")
+            "Lets peers that have lost the end of their log vote again without being repaired by a"
+                + " leader. The log indexes of the lost entries are then reused, so do not use this"
+                + " option for groups with locks, fencing tokens or subscribers.")
     private boolean reusesIndexes;
 
     @Option(
         names = "--group",
         paramLabel = "NAME",
-        description = "With --reuse-indexes: only the peers of this group.")
+        description = "Applies --reuse-indexes only to the peers of this group.")
     private String group;
   }
 

@@ -55,7 +55,9 @@ final class DumpCommand extends CliCommand implements Callable<Integer> {
 
   private record Entry(LogIndex index, Term term, LogEntry.Kind kind, int bytes, String content) {}
 
-  @Parameters(paramLabel = "DIR", description = "pekko-raft.data-dir of the node.")
+  @Parameters(
+      paramLabel = "DIR",
+      description = "The data directory of the node (pekko-raft.data-dir).")
   private Path directory;
 
   @Option(names = "--group", paramLabel = "GROUP", description = "Prints only this group.")

@@ -86,7 +86,11 @@ final class EntityCommands {
     }
   }
 
-  @Command(name = "namespaces", description = "Lists the namespaces other than the default one.")
+  @Command(
+      name = "namespaces",
+      description =
+          "Lists the namespaces, except for the default namespace. A namespace holds the entities"
+              + " of one tenant.")
   static final class Namespaces extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
@@ -110,7 +114,9 @@ final class EntityCommands {
     @Option(
         names = {"-n", "--namespace"},
         paramLabel = "NAME",
-        description = "One of `ctl namespaces`, instead of the default namespace.")
+        description =
+            "Uses this namespace instead of the default namespace. `ctl namespaces` lists the"
+                + " namespaces.")
     Optional<String> namespace = Optional.empty();
 
     private long printed;
@@ -203,7 +209,10 @@ final class EntityCommands {
    * prints.
    */
   static final class Limit {
-    @Option(names = "--limit", paramLabel = "LINES", description = "Prints at most so many lines.")
+    @Option(
+        names = "--limit",
+        paramLabel = "LINES",
+        description = "The maximum number of lines to print.")
     private long lines = Long.MAX_VALUE;
 
     long lines() {
@@ -223,10 +232,13 @@ final class EntityCommands {
     @Option(
         names = "--prefix",
         paramLabel = "PREFIX",
-        description = "Beginning of the ids, such as 'Cart|' for an entity type.")
+        description =
+            "Lists only the persistence ids with this prefix, such as 'Cart|' for an entity type.")
     private String prefix = "";
 
-    @Option(names = "--count", description = "Prints only their number, after listing them all.")
+    @Option(
+        names = "--count",
+        description = "Prints only the number of ids. The command still has to read all of them.")
     private boolean counts;
 
     @Mixin private Limit limit;
@@ -275,14 +287,15 @@ final class EntityCommands {
     @Option(
         names = "--from",
         paramLabel = "NUMBER",
-        description = "First sequence number of the ID. Default: 1.")
+        description =
+            "The sequence number of the entity's first event to print. Requires an ID. Default: 1.")
     private Optional<Long> from = Optional.empty();
 
     @Option(
         names = "--time",
         paramLabel = "TIME",
         converter = ArchiveCommands.Time.class,
-        description = "Reads the ID from the archive, as it was at a time.")
+        description = "Reads the entity from the archive, as it was at this time. Requires an ID.")
     private Instant time;
 
     @Option(names = "--tag", paramLabel = "TAG", description = "Only events with this tag.")
@@ -305,7 +318,8 @@ final class EntityCommands {
     @Option(
         names = {"-f", "--follow"},
         description =
-            "Waits for further events, also while no node answers, until you press Ctrl-C.")
+            "Keeps printing new events until you press Ctrl-C. If no node answers, the command"
+                + " keeps retrying.")
     private boolean follows;
 
     @Mixin private Limit limit;

@@ -32,11 +32,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "erase",
     description = {
-      "Removes all deleted payloads from the files of all nodes now. With an ID, it first deletes"
-          + " that entity.",
-      "It waits for the projections that have yet to process the deleted events, and for the views"
-          + " that may have skipped or missed them.",
-      "Names the nodes that are still to do it; the exit code is then 1."
+      "Removes all deleted payloads from the files of all nodes now. With an ID, the command first"
+          + " deletes that entity.",
+      "The erasure waits for projections that have not processed the deleted events yet, and for"
+          + " views that may have skipped or missed these events.",
+      "If some nodes have not finished erasing, the command lists them and exits with code 1."
     })
 final class EraseCommand extends EntityCommands.InNamespace {
   private static final long POLL_MILLIS = 250;
@@ -45,7 +45,9 @@ final class EraseCommand extends EntityCommands.InNamespace {
   @Option(
       names = "--wait",
       paramLabel = "SECONDS",
-      description = "Time to wait for the nodes, which go on afterwards. Default: 3600.")
+      description =
+          "How long to wait for the nodes, in seconds. The nodes continue erasing after the command"
+              + " has exited. Default: 3600.")
   private int waitSeconds = 3600;
 
   @Parameters(arity = "0..1", paramLabel = "ID", description = ID_HELP)
@@ -54,7 +56,8 @@ final class EraseCommand extends EntityCommands.InNamespace {
   @Option(
       names = "--force",
       description =
-          "Does not wait for projections, which then stay incomplete and may keep their rows.")
+          "Does not wait for projections. A projection that misses deleted events stays incomplete,"
+              + " and its rows may still contain the deleted data.")
   private boolean force;
 
   @Mixin private Confirmation confirmation;

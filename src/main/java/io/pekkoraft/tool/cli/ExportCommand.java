@@ -46,9 +46,12 @@ import picocli.CommandLine.Parameters;
     name = "export",
     description = {
       "Writes the event store as JSON Lines, as of one instant, while the cluster keeps running.",
-      "Without options it has everything, and `pekko-raft migrate` can read it.",
-      "It needs scratch space for a backup of the event store, also with options.",
-      "Machine groups are no part of the event store: only `ctl backup` has them."
+      "Without options, the export contains the whole event store, and `pekko-raft migrate` can"
+          + " read it.",
+      "The command needs temporary disk space for a full backup of the event store, even if options"
+          + " restrict the export.",
+      "Machine groups (started with ClusterRaft) are not part of the event store and are not"
+          + " exported. Use `ctl backup` to save them."
     })
 final class ExportCommand extends CtlCommand.Subcommand {
   /**
@@ -67,27 +70,39 @@ final class ExportCommand extends CtlCommand.Subcommand {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
-      description = "A new file, which appears when it is complete. Default: standard output.")
+      description =
+          "The file to write. It must not exist yet, and appears only when the export is complete."
+              + " Default: standard output.")
   private Optional<Path> file = Optional.empty();
 
   @Option(
       names = {"-n", "--namespace"},
       paramLabel = "NAME",
-      description = "Only this namespace. With --prefix or --tag, the default is the unnamed one.")
+      description =
+          "Exports only this namespace. Default: all namespaces, or only the default namespace if"
+              + " --prefix or --tag is given.")
   private Optional<String> namespace = Optional.empty();
 
-  @Option(names = "--prefix", paramLabel = "TEXT", description = "Only the ids that begin so.")
+  @Option(
+      names = "--prefix",
+      paramLabel = "TEXT",
+      description = "Exports only the persistence ids with this prefix.")
   private Optional<String> prefix = Optional.empty();
 
-  @Option(names = "--tag", paramLabel = "TAG", description = "Only events and states with the tag.")
+  @Option(
+      names = "--tag",
+      paramLabel = "TAG",
+      description = "Exports only the events and durable states with this tag.")
   private Optional<String> tag = Optional.empty();
 
   @Option(
       names = "--after",
       paramLabel = "OFFSET",
       description =
-          "Only later events and states. Pass 0, and from then on `next` of the last header. After"
-              + " an export without --after, some events may repeat.")
+          "Exports only the events and durable states after this offset, for an incremental export."
+              + " Pass 0 for the first export, and then the field `next` from the header line of"
+              + " the previous export. If the previous export was made without --after, some events"
+              + " may be exported again.")
   private Optional<Long> after = Optional.empty();
 
   @Option(

@@ -21,8 +21,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "from-cassandra",
     description = {
-      "Copies the tables of pekko-persistence-cassandra, and prints where projections continue.",
-      "It connects as the section datastax-java-driver of --config says."
+      "Copies the tables of pekko-persistence-cassandra into the replicated journal, and prints the"
+          + " offsets at which projections continue.",
+      "The connection to Cassandra is configured in the section datastax-java-driver of the"
+          + " --config file."
     })
 final class FromCassandraCommand extends ImportCommand.Live {
   @Option(
@@ -30,26 +32,33 @@ final class FromCassandraCommand extends ImportCommand.Live {
       required = true,
       paramLabel = "NAME",
       description =
-          "Of the journal, such as pekko. The others are NAME_snapshot and NAME_projection.")
+          "The keyspace of the journal, such as pekko. Snapshots and projection offsets are read"
+              + " from the keyspaces NAME_snapshot and NAME_projection.")
   private String keyspace;
 
   @Option(
       names = "--table",
       paramLabel = "DEFAULT=[KEYSPACE.]NAME",
-      description = "Another name for messages, metadata, tag_views, snapshots or offset_store.")
+      description =
+          "The actual name of a table that does not have its default name. DEFAULT is one of"
+              + " messages, metadata, tag_views, snapshots or offset_store.")
   private Map<CassandraTables.Table, String> tableNames = new HashMap<>();
 
   @Option(
       names = "--consistency",
       paramLabel = "LEVEL",
       description =
-          "Of the reads: ALL (the default), or QUORUM or LOCAL_QUORUM, which may miss snapshots.")
+          "The consistency level for reading from Cassandra: ALL (the default), QUORUM or"
+              + " LOCAL_QUORUM. QUORUM and LOCAL_QUORUM may miss events and snapshots.")
   private CassandraTables.Consistency consistency = CassandraTables.Consistency.ALL;
 
   @Option(
       names = "--duplicates",
       paramLabel = "CHOICE",
-      description = "Which of two events with one number stays: replay, first or last.")
+      description =
+          "Which event to copy if several events of an entity have the same sequence number: replay"
+              + " (that of the newer writer, as Pekko's default replay filter would choose), first"
+              + " (the earliest) or last (the latest).")
   private Duplicates duplicates = Duplicates.STOP;
 
   @Option(
@@ -61,21 +70,29 @@ final class FromCassandraCommand extends ImportCommand.Live {
   @Option(
       names = "--tag-only",
       paramLabel = "CHOICE",
-      description = "For events that only the tag view has: drop, or restore behind snapshots.")
+      description =
+          "What to do with events that exist only in the table tag_views, usually because they were"
+              + " deleted: drop leaves them out, and restore copies those that a snapshot covers.")
   private TagOnly tagOnly = TagOnly.STOP;
 
   @Option(
       names = "--drop-unprojected",
-      description = "Leaves out such events even if a projection has not reached them.")
+      description =
+          "Lets --tag-only leave out events even if a projection has not processed them yet.")
   private boolean dropsUnprojected;
 
-  @Option(names = "--allow-gaps", description = "Copies entities that lack events for a recovery.")
+  @Option(
+      names = "--allow-gaps",
+      description =
+          "Copies an entity even if some of the events that its recovery needs are missing.")
   private boolean allowsGaps;
 
   @Option(
       names = "--offset",
       paramLabel = "NAME/TAG=UUID",
-      description = "Translates the offset of a projection that stores it elsewhere.")
+      description =
+          "Prints the new offset for a projection that stores its offset outside Cassandra's offset"
+              + " table.")
   private Map<String, UUID> offsets = new HashMap<>();
 
   @Override

@@ -21,14 +21,16 @@ import picocli.CommandLine.Parameters;
         "Copies a full export into empty data directories, with all namespaces, offsets,"
             + " projections and views.")
 final class FromExportCommand extends ImportCommand {
-  @Parameters(paramLabel = "EXPORT", description = "A file of `ctl export`, or one in its format.")
+  @Parameters(
+      paramLabel = "EXPORT",
+      description = "A file that `ctl export` has written, or another file in the same format.")
   private Path file;
 
   @Option(
       names = "--accept-edits",
       description =
-          "Imports a file whose ids, tags or payloads were edited. It takes no projections, so all"
-              + " of them must be rebuilt.")
+          "Imports a file whose ids, tags or payloads were edited. Projections are then not"
+              + " imported, so all of them must be rebuilt.")
   private boolean acceptsEdits;
 
   @Override

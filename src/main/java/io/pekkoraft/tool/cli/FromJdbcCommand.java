@@ -17,21 +17,25 @@ import picocli.CommandLine.Option;
 @Command(
     name = "from-jdbc",
     description =
-        "Copies into the replicated journal what has changed in the tables since the last run."
-            + " Projections keep their offsets.")
+        "Copies the tables of pekko-persistence-jdbc into the replicated journal. A repeated run"
+            + " copies only what has changed. Projections keep their offsets.")
 final class FromJdbcCommand extends ImportCommand.Live {
   @Mixin private JdbcOptions jdbc;
 
   @Option(
       names = "--tag-separator",
       paramLabel = "TEXT",
-      description = "The plugin's setting tagSeparator, for the legacy schema.")
+      description =
+          "The value of the JDBC plugin's setting tagSeparator. It is needed only for the legacy"
+              + " schema.")
   private String tagSeparator = "";
 
   @Option(
       names = "--merge-id",
       paramLabel = "ID",
-      description = "The spelling for all persistence ids that MySQL takes as equal to this one.")
+      description =
+          "Merges all persistence ids that MySQL treats as equal to this id, such as Bob and bob,"
+              + " and stores them with this spelling.")
   private Set<String> ids = new HashSet<>();
 
   @Option(names = "--merge-tag", paramLabel = "TAG", description = "Like --merge-id, for tags.")
@@ -39,7 +43,9 @@ final class FromJdbcCommand extends ImportCommand.Live {
 
   @Option(
       names = "--drop-deleted",
-      description = "Leaves out the events that an old plugin has only marked as deleted.")
+      description =
+          "Leaves out the events that an old version of the JDBC plugin has marked as deleted"
+              + " without removing their rows.")
   private boolean dropsDeleted;
 
   @Override

@@ -36,7 +36,8 @@ abstract class HttpCommand extends CliCommand {
       scope = ScopeType.INHERIT,
       defaultValue = "${env:PEKKO_RAFT_ENDPOINTS:-" + DEFAULT_ENDPOINT + "}",
       description =
-          "Nodes, tried in order. Default: PEKKO_RAFT_ENDPOINTS, or http://127.0.0.1:8080.")
+          "The HTTP URLs of the nodes, which are tried in order. Default: the environment variable"
+              + " PEKKO_RAFT_ENDPOINTS, or http://127.0.0.1:8080.")
   private List<String> endpoints = new ArrayList<>();
 
   @Option(
@@ -55,8 +56,9 @@ abstract class HttpCommand extends CliCommand {
       defaultValue = "${env:PEKKO_RAFT_ADMIN_TOKEN}",
       showDefaultValue = Visibility.NEVER,
       description =
-          "Admin token, for entities, events, rows and all changes. Prefer the"
-              + " variable PEKKO_RAFT_ADMIN_TOKEN, because other users can see the command line.")
+          "The admin token, which is needed to read entities, events and view rows, and for all"
+              + " changes. Prefer the environment variable PEKKO_RAFT_ADMIN_TOKEN, because other"
+              + " users can see the command line.")
   private String token;
 
   @Option(

@@ -30,21 +30,26 @@ final class JdbcOptions {
   @Option(
       names = "--url",
       paramLabel = "JDBC-URL",
-      description = "The database. With a password, prefer the variable PEKKO_RAFT_JDBC_URL.")
+      description =
+          "The JDBC URL of the database. If the URL contains a password, prefer the environment"
+              + " variable PEKKO_RAFT_JDBC_URL.")
   private String url;
 
   @Option(
       names = "--table",
       paramLabel = "DEFAULT=NAME",
       description =
-          "Another name for event_journal, event_tag, snapshot or durable_state. An empty name says"
-              + " that a table of the source is unused.")
+          "The actual name of a table that does not have its default name. DEFAULT is one of"
+              + " event_journal, event_tag, snapshot or durable_state. An empty NAME declares that"
+              + " the source does not use that table.")
   Map<String, String> tableNames = new HashMap<>();
 
   @Option(
       names = "--driver",
       paramLabel = "JAR",
-      description = "The JDBC driver of MariaDB or MySQL, which is not included.")
+      description =
+          "The jar of the JDBC driver for MariaDB or MySQL. These drivers are not included in this"
+              + " program.")
   private File driver;
 
   JdbcDatabase database() {

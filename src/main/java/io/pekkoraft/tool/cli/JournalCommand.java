@@ -23,7 +23,10 @@ final class JournalCommand {
    * stopped node.
    */
   abstract static class DirectoryCommand extends CliCommand implements Callable<Integer> {
-    @Parameters(index = "0", paramLabel = "DIR", description = "pekko-raft.data-dir of the node.")
+    @Parameters(
+        index = "0",
+        paramLabel = "DIR",
+        description = "The data directory of the node (pekko-raft.data-dir).")
     Path directory;
 
     @Option(names = "--snapshots", paramLabel = "DIR", description = ReadOnlyDataDir.SNAPSHOTS_HELP)

@@ -49,7 +49,7 @@ import picocli.CommandLine.ScopeType;
       "0:Success.",
       "1:The request was refused or failed.",
       "2:The command line is invalid.",
-      "3:No node answered, or no leader was available for a read. The request had no effect.",
+      "3:No node answered. The request had no effect.",
       "4:It is unknown whether the request took effect.",
       "5:The data directory or the backup is damaged.",
       "6:The node was removed from the cluster and has to be restarted.",

@@ -11,8 +11,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "may-stop",
     description =
-        "Tells whether all groups of a node keep a quorum without it, and its data is sound."
-            + " The exit code is 0 if so, and 1 if not.")
+        "Checks whether a node can be stopped safely: all its groups must keep a quorum without it,"
+            + " and its data must not be damaged. The exit code is 0 if the node can be stopped,"
+            + " and 1 if not.")
 final class MayStopCommand extends CtlCommand.Subcommand {
   @Parameters(paramLabel = "NODE", description = "Name of the node.")
   private String node;

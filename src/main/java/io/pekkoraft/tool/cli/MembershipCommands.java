@@ -51,7 +51,10 @@ final class MembershipCommands {
         "Start the node of each new peer before you add the peer."
       })
   static final class Add extends GroupSubcommand {
-    @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p4.")
+    @Parameters(
+        arity = "1..*",
+        paramLabel = "PEER",
+        description = "The ids of the peers to add, such as p4.")
     private SortedSet<PeerId> peers;
 
     @Option(
@@ -71,7 +74,10 @@ final class MembershipCommands {
       name = "remove",
       description = "Removes peers from the group, even if they are unreachable.")
   static final class Remove extends GroupSubcommand {
-    @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p1.")
+    @Parameters(
+        arity = "1..*",
+        paramLabel = "PEER",
+        description = "The ids of the peers to remove, such as p1.")
     private SortedSet<PeerId> peers;
 
     @Override

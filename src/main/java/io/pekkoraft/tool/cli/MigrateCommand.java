@@ -29,8 +29,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "migrate",
     description = {
-      "Copies events, snapshots and durable states from another journal, or back to"
-          + " pekko-persistence-jdbc.",
+      "Copies events, snapshots and durable states from another journal into the replicated"
+          + " journal, or back to pekko-persistence-jdbc.",
       "The command runs in place of one of the application's nodes. If it is interrupted, run it"
           + " again."
     },
@@ -60,7 +60,7 @@ final class MigrateCommand {
     @Option(
         names = {"-d", "--data"},
         paramLabel = "DIR",
-        description = "Replaces pekko-raft.data-dir of the configuration.")
+        description = "The data directory. It overrides pekko-raft.data-dir in the configuration.")
     private String data;
 
     final Config settings() {
@@ -74,7 +74,8 @@ final class MigrateCommand {
   @Command(
       name = "serve",
       description =
-          "Runs the replicas of this node until Ctrl-C, while another node of the cluster copies.")
+          "Runs the replicas of this node while another node of the cluster copies the data. Stop"
+              + " it with Ctrl-C.")
   static final class Serve extends Subcommand {
     @Override
     public Integer call() throws InterruptedException {

@@ -62,7 +62,9 @@ final class NodeCommand extends StartCommand {
 
   @Option(
       names = "--sharding",
-      description = "Runs a ticket office on Cluster Sharding instead of the key-value store.")
+      description =
+          "Runs the ticket office demo, which uses Cluster Sharding, instead of the key-value"
+              + " store.")
   private boolean sharding;
 
   NodeCommand() {

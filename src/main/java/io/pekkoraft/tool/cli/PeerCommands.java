@@ -97,7 +97,7 @@ final class PeerCommands {
   @Command(
       name = "skip-entry",
       description = {
-        "Makes all peers skip a command that none of them can apply.",
+        "Makes all peers of a group skip a command in the Raft log that none of them can apply.",
         "`ctl explain` prints the index of that command. The skipped command never takes effect."
       })
   static final class SkipEntry extends CtlCommand.Subcommand {

@@ -295,13 +295,15 @@ final class PlacementCommands {
   @Command(
       name = "replicas",
       description = {
-        "Changes the number of replicas of all groups, and waits until they have it.",
+        "Changes the number of replicas of all groups, and waits until the change is complete.",
         "Ctrl-C only stops waiting; the change continues."
       })
   static final class Replicas extends Waiting {
     @Parameters(
         paramLabel = "NUMBER",
-        description = "From 1 to 9. Three tolerate the failure of one node, and five that of two.")
+        description =
+            "The number of replicas, from 1 to 9. Three replicas tolerate the failure of one node,"
+                + " and five tolerate the failure of two.")
     private int replicas;
 
     @Option(names = "--no-wait", description = "Returns before the groups have changed.")

@@ -50,7 +50,9 @@ final class ProjectionCommands {
     @Parameters(
         arity = "0..1",
         paramLabel = "NAME",
-        description = "Shows only this one, with the texts of its failures. Needs the admin token.")
+        description =
+            "Shows only this projection, including its error messages. This requires the admin"
+                + " token.")
     private String name;
 
     @Override
@@ -238,7 +240,9 @@ final class ProjectionCommands {
     @Option(
         names = "--instance",
         paramLabel = "KEY",
-        description = "Key of one ProjectionId. Default: all instances.")
+        description =
+            "Selects one instance of the projection by the key of its ProjectionId. Default: all"
+                + " instances.")
     private String instance;
 
     final int change(String action, String pastTense) {
@@ -248,7 +252,7 @@ final class ProjectionCommands {
     }
   }
 
-  @Command(name = "pause", description = "Pauses a projection, also beyond restarts.")
+  @Command(name = "pause", description = "Pauses a projection. It stays paused across restarts.")
   static final class Pause extends ForInstances {
     @Override
     public Integer call() {
@@ -258,7 +262,9 @@ final class ProjectionCommands {
 
   @Command(
       name = "resume",
-      description = "Continues a projection that is paused, or has used up its restarts.")
+      description =
+          "Resumes a projection that is paused, or that has stopped because it reached its restart"
+              + " limit.")
   static final class Resume extends ForInstances {
     @Override
     public Integer call() {
@@ -269,24 +275,27 @@ final class ProjectionCommands {
   @Command(
       name = "rebuild",
       description =
-          "Lets a projection process all events again. A view keeps its rows until the new ones"
-              + " have caught up.")
+          "Lets a projection process all events again. A view keeps serving its old rows until the"
+              + " rebuild has caught up.")
   static final class Rebuild extends Named {
     @Mixin private Confirmation confirmation;
 
     @Option(
         names = "--force",
         description =
-            "Rebuilds although the source has deleted events, or may have. With --finish, gives up"
-                + " the tags that the rebuild does not read.")
+            "Rebuilds even if events of the source were deleted, or may have been. With --finish,"
+                + " finishes the rebuild even if it does not read all tags or entity types that the"
+                + " old rows were built from.")
     private boolean force;
 
-    @Option(names = "--cancel", description = "Ends a view's rebuild, and keeps the old rows.")
+    @Option(names = "--cancel", description = "Cancels a view's rebuild, and keeps the old rows.")
     private boolean cancel;
 
     @Option(
         names = "--finish",
-        description = "Switches a view's readers to its rebuild now, even if that is behind.")
+        description =
+            "Switches a view's readers to the rebuilt rows now, even if the rebuild has not caught"
+                + " up.")
     private boolean finish;
 
     @Override
@@ -339,7 +348,9 @@ final class ProjectionCommands {
   @Command(
       name = "roll-back",
       description =
-          "Lets a release with a lower version of a view overwrite the rows of a newer one.")
+          "Allows an application release that declares a lower version of a view to overwrite rows"
+              + " that a newer release has written. Use it after you have rolled back the"
+              + " application.")
   static final class RollBack extends Named {
     @Mixin private Confirmation confirmation;
 
@@ -383,12 +394,15 @@ final class ProjectionCommands {
   @Command(
       name = "retire",
       description =
-          "Gives up one instance that the application no longer starts, so that deletions no longer"
-              + " wait for it.")
+          "Retires a projection instance that the application no longer starts, so that deletions"
+              + " no longer wait for it.")
   static final class Retire extends Named {
     @Mixin private Confirmation confirmation;
 
-    @Parameters(index = "1", paramLabel = "INSTANCE", description = "Key of its ProjectionId.")
+    @Parameters(
+        index = "1",
+        paramLabel = "INSTANCE",
+        description = "The key of the instance's ProjectionId.")
     private String instance;
 
     @Option(
@@ -423,7 +437,10 @@ final class ProjectionCommands {
    * selects.
    */
   abstract static class OfTable extends Named {
-    @Option(names = "--table", paramLabel = "TABLE", description = "For a view with named tables.")
+    @Option(
+        names = "--table",
+        paramLabel = "TABLE",
+        description = "The name of the table, if the view has named tables.")
     private String table;
 
     final Optional<String> table() {
@@ -439,19 +456,25 @@ final class ProjectionCommands {
         index = "1..*",
         arity = "0..*",
         paramLabel = "KEY",
-        description = "Key of one row, or each part of a compound key.")
+        description =
+            "Prints only the row with this key. For a compound key, pass each part as a separate"
+                + " argument.")
     private List<String> key;
 
     @Option(
         names = "--within",
         paramLabel = "PART",
-        description = "First part of a compound key. Repeat it for the next part.")
+        description =
+            "Prints only the rows whose compound key has this first part. Repeat the option to"
+                + " match further parts.")
     private List<String> within;
 
     @Option(
         names = "--prefix",
         paramLabel = "TEXT",
-        description = "Beginning of the keys, or of the part after those of --within.")
+        description =
+            "Prints only the rows whose key has this prefix. With --within, the prefix applies to"
+                + " the next part of the key.")
     private String prefix;
 
     @Override
@@ -496,7 +519,8 @@ final class ProjectionCommands {
         index = "1..*",
         arity = "1..*",
         paramLabel = "KEY",
-        description = "Key of the row, or each part of a compound key.")
+        description =
+            "The key of the row. For a compound key, pass each part as a separate argument.")
     private List<String> key;
 
     @Override

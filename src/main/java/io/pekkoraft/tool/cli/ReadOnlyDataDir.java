@@ -16,7 +16,8 @@ import java.util.List;
  */
 record ReadOnlyDataDir(Path path, Path snapshots, ReadOnlyWal wal) implements AutoCloseable {
   static final String SNAPSHOTS_HELP =
-      "pekko-raft.snapshots.dir of the node. Default: snapshots in the data directory.";
+      "The snapshot directory of the node (pekko-raft.snapshots.dir). Default: the subdirectory"
+          + " `snapshots` of the data directory.";
 
   /**
    * Opens and locks a data directory.

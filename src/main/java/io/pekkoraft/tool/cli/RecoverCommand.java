@@ -30,12 +30,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "recover",
     description = {
-      "Continues after a quorum is lost permanently, from the data that is left.",
+      "Recovers groups that have permanently lost their quorum, using the data that is left.",
       "Acknowledged writes may be lost. The command prints its plan, and asks before it changes"
           + " anything.%n",
-      "For the event store, it asks a running node. Each group without a quorum continues from its"
-          + " best remaining replica; other groups are not changed.%n",
-      "For plain groups, it changes the data directory of a stopped node: see --data."
+      "For the event store, the command sends a request to a running node. Each group without a"
+          + " quorum continues from its best remaining replica; other groups are not changed.%n",
+      "For plain groups (groups spawned with RaftGroup), the command changes the data directory of"
+          + " a stopped node. See --data."
     })
 final class RecoverCommand extends HttpCommand implements Callable<Integer> {
   static final String ADVICE = "Start the nodes that are down. " + ClusterDiagnosis.LAST_RESORT;

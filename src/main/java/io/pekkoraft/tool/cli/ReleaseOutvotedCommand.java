@@ -14,7 +14,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "release-outvoted",
     description =
-        "Lets a node delete the files that it has kept since the other replicas outvoted it.")
+        "Lets a node delete its outvoted files. A node keeps these files when the data of one of"
+            + " its replicas is found to differ from the majority, because they may contain data"
+            + " that no other replica has.")
 final class ReleaseOutvotedCommand extends CtlCommand.Subcommand {
   @Parameters(paramLabel = "NODE", description = "Name of the node.")
   private String node;

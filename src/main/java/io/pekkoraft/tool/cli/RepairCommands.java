@@ -44,14 +44,17 @@ final class RepairCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int MAX_LISTED = 20;
   private static final String RESET_HELP =
-      "Also removes the sequence number and revision, so that an id begins at 1 again.";
+      "Also removes the entity's last sequence number and revision, so that both start at 1 again"
+          + " if the persistence id is reused.";
 
   private RepairCommands() {}
 
   abstract static class Repair extends EntityCommands.InNamespace {
     @Option(
         names = "--force",
-        description = "Accepts that an entity can't recover, or that a projection misses events.")
+        description =
+            "Makes the change even if an entity cannot recover afterwards, or a projection misses"
+                + " events.")
     private boolean forces;
 
     @Mixin private Confirmation confirmation;
@@ -199,7 +202,9 @@ final class RepairCommands {
 
   @Command(
       name = "delete-entity",
-      description = "Deletes the stored data of an entity. Stop a persistent actor first.")
+      description =
+          "Deletes the stored data of an entity. If the entity is a persistent actor, stop it"
+              + " first.")
   static final class DeleteEntity extends DeletingOfId {
     @Option(names = "--reset", description = RESET_HELP)
     private boolean resets;
@@ -212,12 +217,14 @@ final class RepairCommands {
 
   @Command(
       name = "delete-events",
-      description = "Deletes the events of an entity that its snapshot includes.")
+      description = "Deletes those events of an entity that are covered by its snapshot.")
   static final class DeleteEvents extends DeletingOfId {
     @Option(
         names = "--to",
         paramLabel = "NUMBER",
-        description = "Last sequence number. Default: that of the newest snapshot.")
+        description =
+            "The sequence number of the last event to delete. Default: the sequence number of the"
+                + " newest snapshot.")
     private Optional<Long> to = Optional.empty();
 
     @Override
@@ -230,10 +237,16 @@ final class RepairCommands {
       name = "drop-snapshots",
       description = "Deletes snapshots of an entity, by default all. Stop its actor first.")
   static final class DropSnapshots extends DeletingOfId {
-    @Option(names = "--from", paramLabel = "NUMBER", description = "First sequence number.")
+    @Option(
+        names = "--from",
+        paramLabel = "NUMBER",
+        description = "Deletes only snapshots with this or a higher sequence number.")
     private long from;
 
-    @Option(names = "--to", paramLabel = "NUMBER", description = "Last sequence number.")
+    @Option(
+        names = "--to",
+        paramLabel = "NUMBER",
+        description = "Deletes only snapshots with this or a lower sequence number.")
     private Optional<Long> to = Optional.empty();
 
     @Override
@@ -253,27 +266,37 @@ final class RepairCommands {
         names = "--prefix",
         required = true,
         paramLabel = "PREFIX",
-        description = "Beginning of the ids, such as 'Cart|' for an entity type.")
+        description =
+            "Selects the persistence ids with this prefix, such as 'Cart|' for an entity type.")
     private String prefix;
 
     @Option(
         names = "--delete",
         paramLabel = "DATA",
-        description = "entities (default), events (up to the newest snapshot) or snapshots.")
+        description =
+            "What to delete: entities (the default), events (up to the newest snapshot) or"
+                + " snapshots.")
     private Data data = Data.ENTITIES;
 
     @Option(
         names = "--older-than",
         paramLabel = "AGE",
-        description = "Only ids whose newest data has this age, such as 90d or 12h.")
+        description =
+            "Selects only the entities whose newest data is older than this, such as 90d or 12h.")
     private Optional<String> age = Optional.empty();
 
-    @Option(names = "--only-empty", description = "Only ids without events, snapshots or state.")
+    @Option(
+        names = "--only-empty",
+        description =
+            "Selects only the persistence ids that have no events, snapshots or durable state"
+                + " left.")
     private boolean onlyEmpty;
 
     @Option(
         names = "--in-use",
-        description = "Accepts that the entities are sharded, or that one was written lately.")
+        description =
+            "Deletes even if the entities appear to be in use, because Cluster Sharding runs their"
+                + " type or one of them was written in the last hour.")
     private boolean inUse;
 
     @Option(names = "--reset", description = RESET_HELP)
@@ -310,7 +333,8 @@ final class RepairCommands {
       name = "replace-event",
       description = {
         "Replaces the payload of an event, and deletes the snapshots that include it.",
-        "Its number, offset, time and tags stay. Stop its actor first."
+        "The event keeps its sequence number, offset, timestamp and tags. Stop the entity's actor"
+            + " first."
       })
   static final class ReplaceEvent extends Repair {
     private static final int STRING_SERIALIZER = 20;
@@ -318,13 +342,15 @@ final class RepairCommands {
     @Parameters(
         paramLabel = "FILE",
         description =
-            "One event of `ctl events --json`, with an edited payload.json or payload.text.")
+            "A file with one event as `ctl events --json` prints it, in which you have edited the"
+                + " field payload.json or payload.text.")
     private Path file;
 
     @Option(
         names = "--bytes",
         paramLabel = "FILE",
-        description = "The new payload as its serializer writes it, such as Protobuf.")
+        description =
+            "A file with the new payload in serialized form, for binary formats such as Protobuf.")
     private Path bytes;
 
     @Option(names = "--keep-snapshots", description = "Keeps the snapshots that include the event.")

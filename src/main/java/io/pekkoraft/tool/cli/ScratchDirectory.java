@@ -58,8 +58,9 @@ final class ScratchDirectory {
       paramLabel = "DIR",
       defaultValue = "${env:PEKKO_RAFT_SCRATCH_DIR:-${sys:java.io.tmpdir}}",
       description =
-          "Where the restored data is kept while the command runs. Default: PEKKO_RAFT_SCRATCH_DIR,"
-              + " or the system's temporary directory.")
+          "The directory in which restored data is stored temporarily while the command runs."
+              + " Default: the environment variable PEKKO_RAFT_SCRATCH_DIR, or the system's"
+              + " temporary directory.")
   private Path parent;
 
   ScratchDirectory() {}

@@ -27,7 +27,10 @@ final class SkipCommands {
   static final class Skip extends Named {
     @Mixin private Confirmation confirmation;
 
-    @Parameters(index = "1", paramLabel = "INSTANCE", description = "Key of the ProjectionId.")
+    @Parameters(
+        index = "1",
+        paramLabel = "INSTANCE",
+        description = "The key of the instance's ProjectionId.")
     private String instance;
 
     @Parameters(
@@ -85,7 +88,10 @@ final class SkipCommands {
   static final class SetOffset extends Named {
     @Mixin private Confirmation confirmation;
 
-    @Parameters(index = "1", paramLabel = "INSTANCE", description = "Key of the ProjectionId.")
+    @Parameters(
+        index = "1",
+        paramLabel = "INSTANCE",
+        description = "The key of the instance's ProjectionId.")
     private String instance;
 
     @Option(
@@ -102,7 +108,9 @@ final class SkipCommands {
 
     @Option(
         names = "--force",
-        description = "Accepts that a view is incomplete until it is rebuilt.")
+        description =
+            "Sets the offset even if the projection fills a view. The view is then incomplete until"
+                + " it is rebuilt.")
     private boolean force;
 
     @Override

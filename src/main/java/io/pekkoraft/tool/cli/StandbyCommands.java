@@ -61,8 +61,9 @@ final class StandbyCommands {
         names = "--coordination",
         paramLabel = "LOCATION",
         description =
-            "A directory or s3://BUCKET/PREFIX through which the nodes agree. All must be able to"
-                + " write there. Default: the archive. A single backup needs this option.")
+            "A directory or s3://BUCKET/PREFIX through which the restoring nodes coordinate. All"
+                + " nodes must be able to write there. Default: the archive. This option is"
+                + " required if several nodes restore a single backup instead of an archive.")
     private String location;
 
     private ObjectStore open(String archive) {
@@ -86,26 +87,34 @@ final class StandbyCommands {
     @Option(
         names = "--follow",
         description =
-            "Runs a standby: goes on applying the archive, and ends after `backup promote`.")
+            "Runs a standby: keeps applying new writes from the archive, and exits after `backup"
+                + " promote` has turned the standby into a new cluster.")
     private boolean follows;
 
     @Option(
         names = "--nodes",
         paramLabel = "N",
-        description = "The cluster gets N nodes, and each runs this command for its own DIR.")
+        description =
+            "The number of nodes of the new cluster, if each node runs this command for its own"
+                + " DIR.")
     private Integer count;
 
     @Option(
         names = "--node",
         paramLabel = "NAME",
-        description = "With --nodes: a name for this node, which stays when its disk is replaced.")
+        description =
+            "The name of this node, which --nodes requires. Keep the same name if the node's disk"
+                + " is replaced.")
     private String name;
 
     @Option(
         names = "--erase-within",
         paramLabel = "TIME",
         converter = TimeSpan.class,
-        description = "With --follow: the cluster's setting erase-within. Default: 7d.")
+        description =
+            "The time within which the standby removes deleted data from its files. Pass the"
+                + " cluster's value of pekko-raft.event-store.erase-within. Requires --follow."
+                + " Default: 7d.")
     private Duration eraseWithin;
 
     @Mixin private Location coordination;
@@ -283,8 +292,8 @@ final class StandbyCommands {
         paramLabel = "TIME",
         converter = TimeSpan.class,
         description =
-            "For a monitor: exits with 1 unless each node follows, and is at most this far behind,"
-                + " such as 1m.")
+            "For monitoring: exits with code 1 unless every node is following the archive and lags"
+                + " by at most this time, such as 1m.")
     private Optional<Duration> maxLag = Optional.empty();
 
     @Override
@@ -330,8 +339,9 @@ final class StandbyCommands {
   @Command(
       name = "promote",
       description = {
-        "Turns a standby into a new cluster, and shuts the former one out.",
-        "It needs the final segment of `ctl close`, which proves that no write is lost."
+        "Turns a standby into a new cluster, and closes the former cluster for writes.",
+        "Run `ctl close` on the former cluster first. That command marks the archive as complete"
+            + " with a final segment, which proves that no write is lost."
       })
   static final class Promote extends Subcommand {
     private static final Duration PAUSE = Duration.ofMillis(200);
@@ -339,8 +349,8 @@ final class StandbyCommands {
     @Option(
         names = "--force",
         description =
-            "Takes the newest state that the archive or the nodes have, although acknowledged"
-                + " writes may be lost.")
+            "Promotes the standby with the newest state that the archive or the standby's nodes"
+                + " have, even though acknowledged writes may be lost.")
     private boolean forces;
 
     @Override

@@ -35,7 +35,8 @@ final class StatusCommands {
   @Command(
       name = "status",
       description = {
-        "Prints the nodes, the problems of peers, the moves, the traffic and the last backup.",
+        "Prints the state of the cluster: its nodes, problems, replica moves, traffic and last"
+            + " backup.",
         "For one group, prints the role, term, log indexes and snapshot size of each peer."
       })
   static final class Status extends CtlCommand.GroupSubcommand {
@@ -159,7 +160,8 @@ final class StatusCommands {
       name = "explain",
       description = {
         "Explains why peers make no progress. The exit code is 1 if a group makes no progress, if"
-            + " the peers' states have diverged or are damaged, or if the archive is refused."
+            + " the peers' states have diverged or are damaged, or if the cluster refuses to write"
+            + " to its archive."
       })
   static final class Explain extends CtlCommand.GroupSubcommand {
     @Override

@@ -34,7 +34,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "to-cluster",
     description = {
-      "Writes the data directories of a new Pekko Cluster from that of an application without one.",
+      "Converts the data directory of an application that ran without Pekko Cluster into the data"
+          + " directories of a new cluster.",
       "DIR keeps its data, and needs free space for a backup of it."
     })
 final class ToClusterCommand extends JournalCommand.DirectoryCommand {

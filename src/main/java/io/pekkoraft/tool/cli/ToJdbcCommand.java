@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "to-jdbc",
     description =
-        "Copies the replicated journal of a stopped application into the tables, and compares"
-            + " both.")
+        "Copies the replicated journal of a stopped application into the tables of"
+            + " pekko-persistence-jdbc, and then compares both sides.")
 final class ToJdbcCommand extends MigrateCommand.Copy {
   @Mixin private JdbcOptions jdbc;
 
@@ -38,22 +38,25 @@ final class ToJdbcCommand extends MigrateCommand.Copy {
       required = true,
       paramLabel = "NAME",
       description =
-          "The table of JdbcProjection whose offsets are translated, such as"
-              + " pekko_projection_offset_store; '' for none. With an offset of the replicated"
-              + " journal, a projection would skip all events.")
+          "The offset table of JdbcProjection, such as pekko_projection_offset_store, or '' for"
+              + " none. The command translates the offsets in this table, because a projection that"
+              + " kept an offset of the replicated journal would skip all events.")
   private String offsetTable;
 
   @Option(
       names = "--projection",
       paramLabel = "NAME",
       description =
-          "Translates only the offsets of these projections, if others read another journal.")
+          "Translates only the offsets of these projections. Use this if the other projections read"
+              + " a different journal.")
   private Set<String> projections = new HashSet<>();
 
   @Option(
       names = "--offset",
       paramLabel = "NUMBER",
-      description = "Prints the translation of an offset that is stored elsewhere.")
+      description =
+          "Prints the translation of this offset, for a projection that stores its offset outside"
+              + " the offset table.")
   private List<Long> otherOffsets = new ArrayList<>();
 
   @Override

@@ -12,7 +12,9 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "upgrade",
-    description = "Prints the active format version, and the versions that each node supports.")
+    description =
+        "Prints the active format version (the version of the data that nodes store and send), and"
+            + " the versions that each node supports.")
 final class UpgradeCommand extends CtlCommand.Subcommand {
   @Override
   public Integer call() {
@@ -46,8 +48,8 @@ final class UpgradeCommand extends CtlCommand.Subcommand {
   @Command(
       name = "finalize",
       description =
-          "Activates the newest format version, if all nodes support it. Releases without that"
-              + " version can never run again.")
+          "Activates the newest format version, if all nodes support it. Afterwards, you cannot"
+              + " roll back to a release that does not support this version.")
   int finalizeUpgrade() {
     return show(PlacementCommands.post(ctl, "finalize", Map.of(), UpgradeStatus.class));
   }

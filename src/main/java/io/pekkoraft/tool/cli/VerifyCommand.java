@@ -25,7 +25,8 @@ import picocli.CommandLine.Option;
     description = {
       "Checks a whole data directory for damage, and changes nothing.",
       "Each checksum must match, each peer's log must have no gap, and the snapshots in use must"
-          + " exist. After a crash, a loss of the writes of the last 0.2 s can't be detected."
+          + " exist. If the node has crashed, the check cannot detect whether writes of the last"
+          + " 0.2 seconds before the crash are missing."
     })
 final class VerifyCommand extends JournalCommand.DirectoryCommand {
   private static final String DAMAGE_ADVICE =

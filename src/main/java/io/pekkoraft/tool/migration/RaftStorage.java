@@ -397,7 +397,7 @@ public final class RaftStorage {
           var cause = ExceptionCauses.unwrapped(failure);
           var place = id + " from " + rows.get(0).item().name();
           throw new IllegalStateException(
-              "The target has not stored " + place + " on. " + cause.getMessage(), cause);
+              "The target has not stored " + place + " onwards. " + cause.getMessage(), cause);
         });
   }
 

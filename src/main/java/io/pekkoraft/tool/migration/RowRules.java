@@ -96,7 +96,9 @@ public record RowRules(
   public void checkManifest(Outline row, String manifest) {
     if (manifest.startsWith(AkkaClasses.PACKAGE)) {
       var outcome =
-          AkkaClasses.nameInPekko(manifest).isPresent() ? "" : " (not known, so it stays)";
+          AkkaClasses.nameInPekko(manifest).isPresent()
+              ? ""
+              : " (no Pekko equivalent is known, so it is not renamed)";
       findings.ambiguity(
           renamesAkkaClasses,
           "A manifest names a class of Akka, which Pekko can't load. --rename-akka-classes stores"

@@ -117,9 +117,9 @@ public final class DowningConfigCheck {
         && !config.getString(JOIN_DECIDER).startsWith("io.pekkoraft.")) {
       warnings.add(
           JOIN_DECIDER
-              + " lets Cluster Bootstrap found a cluster without a quorum, and hides the discovered"
-              + " nodes from the replicas. Use include classpath(\"pekko-raft\"), and do"
-              + " not set the key.");
+              + " lets Cluster Bootstrap form a cluster without a quorum, and hides the discovered"
+              + " nodes from the replicas. Use include classpath(\"pekko-raft\"), and do not set"
+              + " the key.");
     }
     // Do not warn if the data directory is temporary, because the store then belongs to a test,
     // which needs no failover of its single replica.

@@ -52,7 +52,8 @@ public final class ClusterErasure {
   private static final Progress SILENT = Progress.absent("It does not answer.");
   private static final Progress LOST =
       Progress.absent(
-          "It is lost. Wipe its disk; it is named here until other nodes have its replicas.");
+          "It is lost. Wipe its disk; the node stays in this list until its replicas have been"
+              + " re-created on other nodes.");
 
   private final Placement placement;
   private final Optional<NodeErasure> own;

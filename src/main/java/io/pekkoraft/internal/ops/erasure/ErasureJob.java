@@ -130,7 +130,7 @@ final class ErasureJob implements BackgroundJob {
   Progress progress(String id) {
     var request = requests.get(id);
     if (request == null) {
-      return Progress.absent("It has missed the request, or restarted.");
+      return Progress.absent("It has not received the erasure request, or has restarted since.");
     }
     // Require another pass if the node has received a replica since the pass started, because that
     // replica may have been copied from a node that had not erased yet.

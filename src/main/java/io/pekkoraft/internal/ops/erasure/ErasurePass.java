@@ -74,7 +74,7 @@ final class ErasurePass {
      */
     ENDING_CHECKPOINTS("It waits for a backup, an export, or a copy to another node to end."),
 
-    EMPTYING_QUARANTINE("It waits for its damaged replicas to be refilled.");
+    EMPTYING_QUARANTINE("It waits for its damaged replicas to be copied again from other nodes.");
 
     private final String activity;
 
@@ -286,7 +286,7 @@ final class ErasurePass {
     try {
       replica.end();
     } catch (StoreException e) {
-      LOG.debug("A replica has failed, and keeps its mark for the next pass.", e);
+      LOG.debug("A replica has failed, so it stays marked for the next erasure pass.", e);
     }
   }
 }

@@ -57,7 +57,8 @@ final class ProjectionWait {
    * first read successfully, so that later deletions cannot prolong the wait.
    */
   private CompletableFuture<Long> awaitedTo =
-      CompletableFuture.failedFuture(new IllegalStateException("It was not read yet."));
+      CompletableFuture.failedFuture(
+          new IllegalStateException("The newest offset of the event store has not been read yet."));
 
   private Optional<CompletableFuture<Optional<String>>> answer = Optional.empty();
   private Optional<String> obstacle = Optional.empty();

@@ -62,7 +62,9 @@ public enum RaftMeter {
       "archive.warnings",
       "Warnings of the archive: a recent loss, uncertain times, or a late scrub or expiry."),
   ARCHIVE_DRILL_TIME(
-      "archive.drill.time", Unit.SECONDS, "When the last restore drill ended, since 1970."),
+      "archive.drill.time",
+      Unit.SECONDS,
+      "Time at which the last restore drill finished, in seconds since 1970."),
   ARCHIVE_DRILL_FAILED(
       "archive.drill.failed", "1 if the last restore drill has failed, and 0 if it has passed."),
   ERASURE_OVERDUE(
@@ -136,15 +138,19 @@ public enum RaftMeter {
   DROPPED("dropped", "Messages from other nodes that were dropped or not handled, by reason."),
 
   ENTITY_COMMANDS(
-      "entity.commands", "Time until a write that this node has sent has ended, by entity type."),
+      "entity.commands", "Duration of the writes that this node has sent, by entity type."),
   ENTITY_FAILURES(
       "entity.failures", "Writes of this node that were refused, have failed or have timed out."),
   SCRUB_SIZE("scrub.size", Unit.BYTES, "Bytes that have counted against the scrub's rate."),
   SCRUB_PASSES("scrub.passes", "Passes of the scrub that have checked everything."),
   SCRUB_FINDINGS(
       "scrub.findings", "How often the scrub, a read or a start has found damaged data."),
-  SCRUB_UNREPAIRED("scrub.unrepaired", "Findings that are not repaired yet."),
-  SCRUB_OUTVOTED("scrub.outvoted", "Outvoted event stores that are kept until they are released."),
+  SCRUB_UNREPAIRED(
+      "scrub.unrepaired", "Cases of damaged data that have been found and are not repaired yet."),
+  SCRUB_OUTVOTED(
+      "scrub.outvoted",
+      "Replica databases whose data differed from the majority, and that are kept until they are"
+          + " released."),
 
   JOURNAL_SYNC("journal.sync", "Time for a write to disk, including its sync."),
   JOURNAL_WRITES("journal.writes", "Writes that were synced."),

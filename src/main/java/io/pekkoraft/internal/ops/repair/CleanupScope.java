@@ -54,8 +54,12 @@ public record CleanupScope(
 
     require(
         0 <= from && from <= to.orElse(from), "The sequence numbers must be a range from 0 on.");
-    require(from == 0 || data == Data.SNAPSHOTS, "Only snapshots can be deleted from a number on.");
-    require(to.isEmpty() || data != Data.ENTITIES, "Entities are deleted with all their numbers.");
+    require(
+        from == 0 || data == Data.SNAPSHOTS,
+        "A first sequence number can be given only when snapshots are deleted.");
+    require(
+        to.isEmpty() || data != Data.ENTITIES,
+        "A last sequence number can't be given when whole entities are deleted.");
     require(minAge.filter(Duration::isNegative).isEmpty(), "The age must not be negative.");
     options = Set.copyOf(options);
   }

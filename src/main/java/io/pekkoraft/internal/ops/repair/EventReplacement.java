@@ -73,7 +73,8 @@ public record EventReplacement(
       var value = codec.rewritten(payload);
       if (value.isPresent() && value.equals(codec.rewritten(stored.get(0).payload()))) {
         consequences.note(
-            "The application reads both alike. Its class may ignore the edited field.");
+            "The old and the new payload deserialize to the same value. The event's class may"
+                + " ignore the edited field.");
       }
     }
     consequences.note(RUNNING_ACTOR);

@@ -132,7 +132,7 @@ public final class ClusterDiagnosis {
     ofNodes(Kind.NODES_JOINING, nodesIn(Membership.JOINING), "waiting to join the Pekko Cluster")
         .map(
             it ->
-                hasMembers ? it : it.withAdvice("No shard runs until a Pekko Cluster is founded."))
+                hasMembers ? it : it.withAdvice("No shard runs until a Pekko Cluster has formed."))
         .ifPresent(problems::add);
   }
 

@@ -73,8 +73,8 @@ public final class RolloutLatch {
         .map(
             text ->
                 Problem.notReady(
-                    "This node has a new data directory, so it is ready only when another node may"
-                        + " stop. "
+                    "This node has a new data directory, so it reports ready only when one more"
+                        + " node could be stopped safely. "
                         + text))
         .toList();
   }

@@ -31,8 +31,8 @@ final class ProjectionProblems {
     return Optional.of(
         Problem.of(Problem.Kind.PROJECTION_INCOMPLETE, "Projection " + name + " has missed events.")
             .withAdvice(
-                "Restore a time before they were removed, or do without them: `pekko-raft ctl"
-                    + " rebuild "
+                "Restore a time before they were removed, or accept that they are missing:"
+                    + " `pekko-raft ctl rebuild "
                     + name
                     + " --force`."));
   }
@@ -60,7 +60,7 @@ final class ProjectionProblems {
     var text =
         "Projection "
             + name
-            + " holds back deletions and erasures, because "
+            + " delays deletions and erasures, because "
             + (keys.size() == 1
                 ? "instance " + keys.get(0) + " is"
                 : keys.size() + " instances are")

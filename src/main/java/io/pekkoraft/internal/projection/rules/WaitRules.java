@@ -181,7 +181,7 @@ final class WaitRules {
     var place =
         position.offset().isPresent()
             ? "was at offset " + position.processedTo() + ", and must reach " + neededTo
-            : "has an offset that is no Sequence of this event store";
+            : "has an offset that is not a Sequence offset of this event store";
     var key = position.instance().get();
     return isPaused
         ? "Instance " + key + " is paused. It " + place + "."

@@ -313,7 +313,11 @@ final class DroppedEntries {
       outcome.whenComplete(
           (message, failure) -> {
             if (failure != null) {
-              LOG.debug("{} keeps its offset before the entries that it drops.", run.id, failure);
+              LOG.debug(
+                  "{} could not advance its stored offset past the entries that its source filters"
+                      + " out.",
+                  run.id,
+                  failure);
             }
             self.tell(failure == null ? message : Simple.KEPT);
           });

@@ -27,7 +27,9 @@ final class InstanceDirectives {
      * The projection has been dropped. A run would create the projection again, and process all
      * envelopes a second time.
      */
-    DROPPED("was dropped. When any of its instances starts again, all begin anew."),
+    DROPPED(
+        "was dropped. When any of its instances starts again, all instances start from the"
+            + " beginning."),
     /**
      * The only current build belongs to the other of the instance's two actors (see {@link
      * BuildSelector}), so this actor has no work until a rebuild starts.

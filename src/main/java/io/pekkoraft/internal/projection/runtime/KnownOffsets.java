@@ -195,8 +195,8 @@ final class KnownOffsets {
       entries.forEach(this::advance);
     } else if (replaying.addAll(entries.keySet())) {
       LOG.warn(
-          "Instance {} drops the envelopes from offset {} on until it gets new ones. That is normal"
-              + " after a rebalance.",
+          "Instance {} is receiving envelopes again, starting at offset {}, and drops them until"
+              + " new envelopes arrive. That is normal after a rebalance.",
           own.key(),
           offset.entries());
     }

@@ -462,7 +462,11 @@ final class ProjectionRun<O, E> {
     } else if (source.verify().apply((O) offset)
         instanceof OffsetVerification.VerificationFailure<?> refusal) {
       announce(received);
-      LOG.warn("{} skips offset {}, as its source says: {}", id, offset, refusal.reason());
+      LOG.warn(
+          "{} skips offset {}, because the offset verification of its source has failed: {}",
+          id,
+          offset,
+          refusal.reason());
       return false;
     } else {
       verifyOrder(() -> order.verify(received));

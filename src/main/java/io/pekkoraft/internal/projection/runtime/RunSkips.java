@@ -149,7 +149,7 @@ final class RunSkips {
 
   private void log(String place, SkipRecord skip) {
     LOG.warn(
-        "{} skips the envelope at {}, as its {} says.",
+        "{} skips the envelope at {}, as requested by its {}.",
         id,
         place,
         switch (skip.reason()) {

@@ -160,8 +160,8 @@ final class ArchiveExpiry implements BackgroundTasks.Task {
       this.number = catalog.inventory().expired().deletedBelow();
       Invariant.check(
           below <= own.number(),
-          "the deletion of the generations below %d must spare generation %d, which is being"
-              + " written",
+          "the deletion of the archive generations below %d must not include archive generation %d,"
+              + " which is being written",
           below,
           own.number());
     }

@@ -94,8 +94,9 @@ final class ArchiveHealth {
       warnings.add(
           "The archive's expiry is "
               + delay.toHours()
-              + " h late, so deleted data stays longer. Only the time counts in which a node has"
-              + " run, and a base that has failed its drill replaces no older one.");
+              + " h late, so deleted data stays longer. The retention counts only the time during"
+              + " which a node was running, and a base backup that has failed its restore drill"
+              + " does not replace an older base backup.");
     }
     return warnings;
   }

@@ -344,8 +344,8 @@ public final class ArchiveNode {
       OperatorNotes.ofErasures(archive).addIfNone();
     } catch (BackupException e) {
       LOG.warn(
-          "A planned failover rewrites the standby's files, until `pekko-raft ctl erase` has"
-              + " written a note to the archive. {}",
+          "The record of erasures could not be written to the archive. Until `pekko-raft ctl erase`"
+              + " has written it, a planned failover has to rewrite the standby's files. {}",
           e.getMessage());
     }
     hurryBasesUnlessFailing();

@@ -252,7 +252,8 @@ final class ArchiveScrub {
     public Next step() {
       archiver.requireWriting(catalog.generation());
       if (archiver.reportedDamage().isPresent()) {
-        throw new CancellationException("The scrub gives way to reported damage.");
+        throw new CancellationException(
+            "The scrub of the archive is canceled, so that reported damage is handled first.");
       }
       return switch (state) {
         case READING_BASE -> readBase();

@@ -69,7 +69,7 @@ public record ArchiveSettings(
       require(
           !(store instanceof DirectoryStore directory
               && directory.overlaps(config.getString("data-dir"))),
-          "location must be apart from pekko-raft.data-dir, or both are lost together");
+          "location must not overlap with pekko-raft.data-dir, or both are lost together");
     }
     return Optional.of(settings);
   }

@@ -679,7 +679,7 @@ final class Archiver implements BackgroundJob {
   }
 
   private static CancellationException generationHasEnded() {
-    return new CancellationException("Another generation of the archive has begun.");
+    return new CancellationException("Another archive generation has started.");
   }
 
   // Requests from operators and from nodes that are shutting down.

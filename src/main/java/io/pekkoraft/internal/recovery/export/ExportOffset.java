@@ -68,8 +68,8 @@ public record ExportOffset(long next) {
                         ? new SequenceConflict(
                             "The offset "
                                 + offset
-                                + " is of another store, or of writes that a restore has discarded."
-                                + " Begin again with --after 0.")
+                                + " belongs to another store, or to writes that a restore has"
+                                + " discarded. Begin again with --after 0.")
                         : failure));
   }
 

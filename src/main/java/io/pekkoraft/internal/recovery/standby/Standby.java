@@ -423,7 +423,8 @@ public final class Standby implements BackgroundJob {
     }
     keepsDamage = false;
     replay.discardAll();
-    problem = Optional.of(onDamage("The archive can replace it now."));
+    problem =
+        Optional.of(onDamage("The archive now has the data that is needed to replace the copy."));
     return idle();
   }
 
@@ -587,7 +588,7 @@ public final class Standby implements BackgroundJob {
     decided.takeover().ifPresent(directory::saveTakeover);
     publish();
     return end(
-        "The new cluster was founded without ["
+        "The new cluster was created without ["
             + directory
             + "], so it has no data. Start its node, which joins that cluster as a new one.");
   }

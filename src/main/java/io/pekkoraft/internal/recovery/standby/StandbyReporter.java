@@ -65,7 +65,7 @@ final class StandbyReporter {
       try {
         coordination.report(number.getAsInt(), report.withOffsetBound(offsetBound.getAsLong()));
       } catch (BackupException e) {
-        out.accept("This node can't report its state, and can't be promoted so: " + e.getMessage());
+        out.accept("This node can't report its state, so it can't be promoted: " + e.getMessage());
       }
     }
   }

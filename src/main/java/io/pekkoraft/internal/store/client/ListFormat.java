@@ -123,7 +123,7 @@ final class ListFormat {
   private static RecordInput afterMark(byte[] message) {
     var in = new RecordInput(message);
     if (in.number() != MARK) {
-      throw new IllegalArgumentException("The message is no list of the event store.");
+      throw new IllegalArgumentException("The message is not a list of event store requests.");
     }
     return in;
   }

@@ -56,8 +56,8 @@ final class BatchRetention {
     if (checkpoints.retainedAfter().isPresent() && backlog.bytes() > limits.checkpointBytes()) {
       LOG.warn(
           "The batches that {} keeps for copies and backups have taken half of the spare disk"
-              + " space, so it drops them, and these may begin again. Check that their receivers"
-              + " run and keep up with the writes, or enlarge the disk.",
+              + " space, so it drops them, and the copies and backups may have to restart. Check"
+              + " that their receivers run and keep up with the writes, or enlarge the disk.",
           replica);
       checkpoints.stopRetaining();
       return true;

@@ -220,8 +220,8 @@ public final class Quarantine {
       throw new StoreException(
           String.format(
               Locale.ROOT,
-              "Replica %s/%s does not found an empty group, because %s may hold the last copy of"
-                  + " its data. See %s.",
+              "Replica %s/%s does not bootstrap an empty group, because %s may hold the last copy"
+                  + " of its data. See %s.",
               group,
               peer,
               names,

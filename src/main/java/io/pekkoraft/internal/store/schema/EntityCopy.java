@@ -122,8 +122,8 @@ public final class EntityCopy {
     if (snapshot.filter(it -> it.sequenceNr() > head.highest()).isPresent()) {
       throw new SequenceConflict(
           id
-              + " has its events in another journal, whose numbers its snapshot would no longer"
-              + " fit.");
+              + " has its events in another journal, and its restored snapshot would no longer"
+              + " match the sequence numbers of these events.");
     }
     return new Undelete(
         id,

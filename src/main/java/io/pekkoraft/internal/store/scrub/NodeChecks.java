@@ -133,7 +133,7 @@ record NodeChecks(
       if (status.dispute(group)) {
         LOG.error(
             "The replicas of {} differ, and no majority agrees, so none was changed. Any of them"
-                + " may be the sound one. See `pekko-raft ctl status`.",
+                + " may be the one with the correct data. See `pekko-raft ctl status`.",
             group);
       }
     } else if (verdict != ComparisonResult.UNKNOWN) {

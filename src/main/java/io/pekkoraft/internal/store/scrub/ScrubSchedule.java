@@ -93,7 +93,7 @@ final class ScrubSchedule {
     }
     return hasMissedDeadline
         ? Optional.of(
-            "If all replicas were up and sound, give the node more processor time or a faster"
+            "If all replicas were up and healthy, give the node more processor time or a faster"
                 + " disk, or raise "
                 + Scrub.INTERVAL
                 + ".")

@@ -102,7 +102,10 @@ final class CheckpointLeases implements BackgroundJob {
       try {
         replica.checkpoints().forEach(checkpoint -> check(replica, checkpoint));
       } catch (StoreException e) {
-        LOG.debug("The disk has failed, which the peer reports when it stops.", e);
+        LOG.debug(
+            "The checkpoints of a replica could not be checked, because the disk has failed. The"
+                + " peer reports this failure when it stops.",
+            e);
       }
     }
     leases.values().removeIf(it -> clock.nanoTime() - it.expiryNanos() > LONG.toNanos());

@@ -496,6 +496,6 @@ final class WriterSession {
   }
 
   static NotLeader superseded() {
-    return new NotLeader("Another writer has claimed the group.", Optional.empty());
+    return new NotLeader("Another writer has taken over the event group.", Optional.empty());
   }
 }

@@ -125,7 +125,8 @@ final class CassandraTimeline {
           lines.add(name + " continues after offset " + Math.min(reached, feed.beforeFirstMissing));
           if (feed.beforeFirstMissing < reached) {
             lines.add(
-                "  That repeats events, to get those that the tag view lacks. It had reached "
+                "  This offset repeats some events, so that the projection also gets the events"
+                    + " that are missing from the tag view. It had reached "
                     + reached);
           }
         });

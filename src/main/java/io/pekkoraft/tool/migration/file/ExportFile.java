@@ -76,7 +76,8 @@ final class ExportFile {
   static void read(Path file, ObjLongConsumer<ExportLine> consumer) {
     try (var in = JSON.createParser(file.toFile())) {
       for (var count = -1L; ; count++) {
-        require(in.nextToken() != null, in, "The file is cut: it lacks the line of type `end`.");
+        require(
+            in.nextToken() != null, in, "The file is truncated: it lacks the line of type `end`.");
         var number = in.currentTokenLocation().getLineNr();
         var line = parse(in, number);
         require(
@@ -109,7 +110,7 @@ final class ExportFile {
     try {
       return JSON.readValue(in, ExportLine.class);
     } catch (JsonProcessingException e) {
-      throw fault(number, "It is cut or malformed. " + e.getOriginalMessage());
+      throw fault(number, "It is truncated or malformed. " + e.getOriginalMessage());
     }
   }
 

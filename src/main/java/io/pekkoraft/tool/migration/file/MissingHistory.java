@@ -85,10 +85,10 @@ final class MissingHistory {
    *     was deleted in another way (see {@link DeletionMark#removedAt})
    */
   void addDeletionMark(long slice, long topic, long offset, long removedAt) {
-    CopyFailures.require(offset > 0, "The offset of a deletion mark must be positive.");
+    CopyFailures.require(offset > 0, "The offset of a deletion marker must be positive.");
     CopyFailures.require(
         removedAt == 0 || removedAt > offset,
-        "The `removedAt` of a mark must follow its `offset`.");
+        "The `removedAt` of a deletion marker must be greater than its `offset`.");
     CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
     deletionMarks.put(DiskTables.key("", slice, topic, offset, removedAt), PRESENT);
     // Other topics do not inherit the mark of a removed entity. After an edit, all projections

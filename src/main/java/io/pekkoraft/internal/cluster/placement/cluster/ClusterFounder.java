@@ -142,7 +142,7 @@ final class ClusterFounder {
     if (!hasLoggedLeases) {
       hasLoggedLeases = true;
       LOG.info(
-          "This node waits for {} s before it founds a new Pekko Cluster, because the nodes {} may"
+          "This node waits for {} s before it forms a new Pekko Cluster, because the nodes {} may"
               + " still run in the former one until their leases expire. The wait ends early if"
               + " they all restart at their addresses.",
           Math.round(wait.toMillis() / 1000.0),

@@ -71,7 +71,7 @@ public record MembershipDiagnosis(
           + " them.";
     }
     return cluster.mayFound()
-        ? "A cluster is founded when the group "
+        ? "A new cluster is formed when the group "
             + PlacementTable.GROUP
             + " has a quorum, and any leases of the former members have expired."
         : seedAdvice(cluster);

@@ -239,7 +239,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     return Optional.of(
         table.paused() || !present.containsAll(up)
             ? "Replicas may not move to it while moves are paused, or nodes are down."
-            : "By the zones and capacities of the nodes, no replica has had to move to it.");
+            : "Given the zones and capacities of the nodes, no replica has had to move to it.");
   }
 
   /**

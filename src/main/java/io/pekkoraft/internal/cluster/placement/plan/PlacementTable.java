@@ -278,7 +278,7 @@ public record PlacementTable(
           "This node includes the journal, but its cluster was founded without the journal. The"
               + " cluster's data is unchanged. Write include classpath(\"pekko-raft-cluster\")"
               + " instead of \"pekko-raft\" in the configuration of this node. To add the journal,"
-              + " make a backup, and found a new cluster with `pekko-raft backup restore --groups "
+              + " make a backup, and create a new cluster with `pekko-raft backup restore --groups "
               + configured
               + "`.");
     }

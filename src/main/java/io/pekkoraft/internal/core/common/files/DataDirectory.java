@@ -134,9 +134,9 @@ public final class DataDirectory {
       throw error.apply(
           "A restore into ["
               + directory
-              + "] is running or was interrupted. Wait for it, or repeat its command. That of a"
-              + " standby ends after `pekko-raft backup promote ARCHIVE`. If the command refuses"
-              + " the directory, empty all its data directories first.");
+              + "] is running or was interrupted. Wait for it, or repeat its command. The restore"
+              + " of a standby finishes after `pekko-raft backup promote ARCHIVE`. If the command"
+              + " refuses the directory, empty all its data directories first.");
     }
   }
 
@@ -169,8 +169,8 @@ public final class DataDirectory {
           "["
               + directory
               + "] holds an unfinished copy of another journal. Stop the old application, and run"
-              + " `migrate` to its end, so without --live. If that has already said that both sides"
-              + " are equal, remove `"
+              + " `migrate` without --live until it finishes. If that has already said that both"
+              + " sides are equal, remove `"
               + UNFINISHED_MIGRATION
               + "` from this directory.");
     }

@@ -46,8 +46,8 @@ public record FormatMarker(int version, @Nullable Mode mode) {
    */
   public enum Mode {
     ONE_JVM(
-        "was written without Pekko Cluster, but this node runs on one. Nothing was changed. Take"
-            + " its data along with `pekko-raft journal to-cluster`, or use an empty directory."),
+        "was written without Pekko Cluster, but this node runs on one. Nothing was changed. Convert"
+            + " its data with `pekko-raft journal to-cluster`, or use an empty directory."),
     CLUSTER(
         "belongs to a node of a Pekko Cluster, but this node runs without one. Nothing was changed."
             + " Write include classpath(\"pekko-raft\") in its configuration, or"

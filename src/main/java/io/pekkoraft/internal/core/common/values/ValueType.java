@@ -179,7 +179,7 @@ public enum ValueType {
   public static Object normalized(Object value) {
     if (of(value.getClass()).isEmpty()) {
       throw new IllegalArgumentException(
-          "A key or an index has texts, numbers and instants, but no "
+          "A key or an index can contain strings, numbers and instants, but not "
               + value.getClass().getName()
               + ". Convert it into one of those.");
     } else if (!(value instanceof Number)) {

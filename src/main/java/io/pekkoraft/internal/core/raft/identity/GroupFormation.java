@@ -447,14 +447,14 @@ public final class GroupFormation {
     var missing = new TreeSet<>(founders.peersExcept(setup.id()));
     missing.removeAll(discoveryRequests.keySet());
     return missing.isEmpty()
-        ? "waits until the founders "
+        ? "waits until the founding members "
             + founders.voters()
-            + " have heard from each other and the first of them has founded the group. If this"
-            + " persists, check that all founders can reach each other"
+            + " have heard from each other and the first of them has bootstrapped the group. If"
+            + " this persists, check that all founding members can reach each other"
         : "waits for "
             + missing
-            + ": a group is founded when all of its founders answer. Start the missing founders. If"
-            + " they are already running, compare the node addresses on all nodes";
+            + ": a group is bootstrapped when all of its founding members answer. Start the missing"
+            + " members. If they are already running, compare the node addresses on all nodes";
   }
 
   /**
@@ -504,7 +504,7 @@ public final class GroupFormation {
   private Optional<String> disagreementWith(DiscoverGroup other) {
     if (other.founders().equals(Configuration.NONE)) {
       return Optional.of(
-          "can't found a group, because "
+          "can't bootstrap a group, because "
               + other.from()
               + " waits to join an existing one. Add "
               + setup.id()
@@ -513,12 +513,12 @@ public final class GroupFormation {
     return other.founders().voters().equals(founders.voters())
         ? Optional.empty()
         : Optional.of(
-            "can't found a group: it was started with the founders "
+            "can't bootstrap a group: it was started with the founding members "
                 + founders.voters()
                 + ", but "
                 + other.from()
                 + " was started with "
                 + other.founders().voters()
-                + ". Start all founders with the same list of founders");
+                + ". Start all founding members with the same list of members");
   }
 }

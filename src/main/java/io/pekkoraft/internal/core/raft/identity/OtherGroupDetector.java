@@ -222,11 +222,11 @@ public final class OtherGroupDetector {
                 describeOwnGroup()
                     + ", but "
                     + request.from()
-                    + " waits to found a group with "
+                    + " waits to bootstrap a group with "
                     + request.founders().voters()
-                    + ". To keep the data of this peer, add the other founders to its group. To"
-                    + " discard the data, stop its node, empty the data directory, which has the"
-                    + " data of all peers on the node, and start the node again");
+                    + ". To keep the data of this peer, add the other founding members to its"
+                    + " group. To discard the data, stop its node, empty the data directory, which"
+                    + " has the data of all peers on the node, and start the node again");
   }
 
   private boolean isRecent(long heardAt) {

@@ -105,7 +105,7 @@ public final class PeerDiagnosis {
     add(
         Kind.OTHER_GROUP_DETECTED,
         "ignores the messages of a peer " + from + " of another group, " + group,
-        "An address may be wrong, or the group may have been founded twice.");
+        "An address may be wrong, or the group may have been bootstrapped twice.");
   }
 
   private void checkResources() {
